@@ -239,6 +239,7 @@ class Sidecar:
             foreign_telemetry=self._node.foreign_telemetry,
             restart_time=self.health.sidecar.restart_time,
             observer_trouble=self._observer.trouble,
+            write_probe=self._node.write_probe,
         )
         return checkup(self.state, around, self._now())
 
@@ -315,6 +316,8 @@ class Sidecar:
         self._writes.add(self.health.writes, self._wall())
         for measurement in self.health.measured:
             self._writes.add_measured(measurement, self._wall() - now)
+        if self.health.probed is not None:
+            self._writes.add_probed(self.health.probed, self._wall() - now)
         self._events.raised(began)
         self._events.cleared(ended)
 
@@ -383,6 +386,7 @@ class Sidecar:
             api_may_wait=self._node.may_wait,
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),
+            write_probe=self._node.write_probe.log.state(self._now()) if self._node.write_probe else None,
             test_alert=self._real() < self._test_alert_until,
             disabled=frozenset(self._config.checks.disabled),
         )
@@ -442,6 +446,7 @@ class Sidecar:
             health=self.health,
             p99=self._node.percentiles.p99,
             better_url=self._better_url,
+            write_probe=lambda: self._node.write_probe,
         )
         for reason in (*HTTP_REASONS, FULL):
             self.state.inputs.rejected[_HTTP, reason] = 0

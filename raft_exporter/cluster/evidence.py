@@ -96,6 +96,14 @@ class ObservationKind(StrEnum):
     REQUEST_PRE_VOTE = "request_pre_vote"
 
 
+class WriteResult(StrEnum):
+    """The result of a write probe. It can't tell if the server refuses it for a reason that is no outage."""
+
+    WORKED = "worked"
+    FAILED = "failed"
+    CANT_TELL = "cant_tell"
+
+
 class Server(Struct, frozen=True):
     """One server of a Raft configuration. Consul and Nomad also have a ``name`` for it."""
 
@@ -467,6 +475,18 @@ class ReportedRoster(Struct, frozen=True):
     vacancies: tuple[Seat, ...] = ()
 
 
+class WriteProbeState(Struct, frozen=True):
+    """What the write probe of one sidecar shows about the writes through its own server."""
+
+    result: WriteResult
+    lasted: float = 0.0
+    """The seconds since the first probe of those that have worked, or have failed, in a row."""
+    worked: float | None = None
+    """The seconds since a probe last worked. None if none has."""
+    is_only_slow: bool = False
+    """The only failure is an open probe that has taken seconds, and may still work."""
+
+
 ASSESSMENT_KEYS: Final = {"abstains": "blind", "cant_tell": "unsure", "cant_tell_members": "unseen"}
 """The released names of fields, in reports and in evidence files."""
 
@@ -516,6 +536,8 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """Its settings in the section ``cluster``. 0: not set. None: its version does not report them."""
     departed: tuple[str, ...] = ()
     """The ids in the label of its page about voters that have left, even if some seats are filled again."""
+    write_probe: WriteProbeState | None = None
+    """None if its write probe is off, or if its version has none."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from operator import attrgetter
 from typing import Final
 
 from msgspec.structs import replace
@@ -25,12 +26,14 @@ from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.history.log_lag import LogHistory
+from raft_exporter.health.history.probed_writes import probed_writes
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.ledger import Ledger
+from raft_exporter.health.verdict.probe_meter import ProbeMeter
 from raft_exporter.health.verdict.verdict import Verdict, judge
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
@@ -69,6 +72,9 @@ class HealthChecks:
         """What the last verdict proved about the writes."""
         self.measured: Sequence[Measurement] = ()
         """What the observer has shown about them at the last update."""
+        self.probe_meter = ProbeMeter()
+        self.probed: Measurement | None = None
+        """What the write probes have shown about them at the last update."""
         self.effect = Effect.UNKNOWN
         """That of the last verdict."""
         self._meter = WriteMeter()
@@ -127,7 +133,7 @@ class HealthChecks:
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
     ) -> tuple[list[Problem], list[Problem]]:
         """Check the cluster at the observed time ``now``. Return the problems that began and ended."""
-        self.sidecar, self._updated_at, self.measured = sidecar, now, ()
+        self.sidecar, self._updated_at, self.measured, self.probed = sidecar, now, (), None
         try:
             self._trends.update(state, now, sidecar)
             seen = self._seen(state, now)
@@ -163,7 +169,8 @@ class HealthChecks:
         """Return what the sidecars together know about the cluster at the observed time ``now``."""
         voters = self.voters(state, now)
         vote = Vote(state, self._report(state, voters, now), now)
-        return judge(state, vote, voters, self.findings, self.ledger)
+        probes = probed_writes(state, self.sidecar.write_probe, now)
+        return judge(state, vote, voters, self.findings, self.ledger, probes=probes)
 
     def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return the verdict of the last update if that is recent. A scrape needs no newer one."""
@@ -206,6 +213,15 @@ class HealthChecks:
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
+    def start_of(self, problem: Problem) -> float:
+        """Return when a problem began. One that says that writes fail has the start of the whole outage.
+
+        For example, the lost quorum is found again when two hosts return sealed, but no write has worked.
+        """
+        began = self.published.resolutions.outage_start
+        is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
+        return began if is_outage and began is not None else problem.since
+
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""
         overrides = own_overrides(state)
@@ -232,8 +248,16 @@ class HealthChecks:
             voters_of(known, self.log, faults),
             faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
-            outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
+            outages=self._outages(now),
         )
+
+    def _outages(self, now: float) -> dict[str, float]:
+        ended = sorted(self.ledger.resolved.values(), key=attrgetter("resolved_at"))
+        times = [
+            *((each, each.resolved_at) for each in ended),
+            *((each, now) for each in self.ledger.fired.values()),
+        ]
+        return {problem.check.name: at for problem, at in times if problem.check.affects_writes}
 
     def _faults(self, known: VoterInput) -> MemberFaults:
         def members(check: HealthCheck) -> set[str]:
@@ -264,12 +288,13 @@ class HealthChecks:
         self._last = verdict, dict(state.overrides)
         sees_leader = LEADERS_REPORT not in self.findings.cant_tell.missing_sources
         self.writes = sample_of(state, verdict, now, sees_leader=sees_leader)
+        self.probed = self.probe_meter.update(verdict, woke_at=state.woke_at)
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         lost = self._loss_by_isolation(state, now)
         departed = [received.assessment.departed for received in verdict.vote.recent.values()]
         self.published.update(notices, witness, lost, now, others=verdict.vote.covering, departed=departed)
-        self.published.conclude(seen, verdict)
+        self.published.conclude(seen, verdict, self.probe_meter.latest)
         self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
@@ -286,6 +311,8 @@ class HealthChecks:
     def _is_quiet(self, state: ClusterState) -> bool:
         """Return whether no sidecar has a problem, or had one lately."""
         if self.findings.firing or self.findings.pending or self.published.series or not self.ledger.is_empty:
+            return False
+        if self._trends.probes.interrupted_since is not None or self.probe_meter.is_blocked:
             return False
         return not any(
             received.report.checks or received.assessment.confirming or received.assessment.unverified
@@ -345,6 +372,7 @@ class HealthChecks:
             departed=self.published.departed(state),
             outage_age=self.published.resolutions.outage_age(now),
             restart_time=self.sidecar.restart_time,
+            write_probe=self.sidecar.write_probe,
             expected_voters=state.roster.configured or 0,
             waiting=tuple(
                 (*key, seconds)

@@ -35,6 +35,7 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
+from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.sources.observer.source import SOURCE as OBSERVER
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
 from raft_exporter.sources.telemetry.heartbeats import Telemetry
@@ -78,6 +79,8 @@ class NodeSources:
         self._sessions: dict[str, aiohttp.ClientSession] = {}
         """The open sessions, by the path of their Unix socket. It is empty for TCP."""
         self._api: NodeSource | None = None
+        self.write_probe: WriteProbe | None = None
+        """None if it is off."""
         self._prometheus: PrometheusTelemetry | None = None
         self._clients = Tasks()
         self._clients_use: object = None
@@ -95,6 +98,8 @@ class NodeSources:
     async def start(self, config: Config) -> None:
         """Listen for telemetry. StartError if an address is not available."""
         telemetry = config.telemetry
+        if config.node.api.write_probe:
+            self.write_probe = WriteProbe(self._now)
         if telemetry.listen:
             self._statsd = StatsdSource(self._telemetry, self._state.inputs, self._now, self._known_system)
             await self._statsd.start(telemetry.listen, telemetry.relay)
@@ -305,6 +310,9 @@ class NodeSources:
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)
             self._clients.start("new connections", self._api.test_new_connections)
+            if probe := self.write_probe:
+                run = partial(self._api.probe_writes, probe, lambda: self._state.node.leader_id)
+                self._clients.start("write probe", run)
         if prometheus.url is not None:
             token = TokenFile(api.token_file)
             self._prometheus = PrometheusTelemetry(

@@ -34,6 +34,7 @@ from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
+from raft_exporter.views.failed_writes import FailedWrites, failed_writes
 from raft_exporter.views.recent_writes import RecentWrites
 from raft_exporter.views.times import duration
 
@@ -278,6 +279,8 @@ class HealthView(Struct, frozen=True):
     suspected: CheckView | None = None
     """The outage that a sidecar suspects while it is ``alone``. Lists show it first, in place of ``unknown``
     and of the isolations. It changes neither ``status`` nor ``effect``."""
+    failed_writes: FailedWrites | None = None
+    """What the write probes prove, while they fail through most servers, or at a sidecar that is alone."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -377,7 +380,7 @@ def _health_view(
     folds = folds_of(current, incidents, is_blocked=verdict.writes is False)
 
     def view(problem: Problem) -> CheckView:
-        check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
+        check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
         alerted = fired.get(problem.key, problem).alerted_for(now)
         return CheckView(
             check=check.name,
@@ -414,6 +417,7 @@ def _health_view(
             notifies_in_seconds=0.0,
         )
         for problem in health.ending(now)
+        if verdict.writes is not False or not problem.check.affects_writes  # else, the outage goes on
     )
     blind = (
         BlindSpot(
@@ -441,6 +445,7 @@ def _health_view(
         has_leader=verdict.has_leader,
         alone=verdict.alone,
         suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
+        failed_writes=failed_writes(state, health, verdict),
     )
 
 

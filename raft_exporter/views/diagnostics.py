@@ -34,10 +34,12 @@ from raft_exporter.health.inputs.signs import MEANINGS
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
+from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
 from raft_exporter.views.times import duration
+from raft_exporter.views.write_probe import write_probe_checks
 
 _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
@@ -89,6 +91,8 @@ class DiagnosticsInput(Struct, frozen=True):
     restart_time: float = 0.0
     foreign_telemetry: Sequence[str] = ()
     """The other systems that send their telemetry to this sidecar."""
+    write_probe: WriteProbe | None = None
+    """None if it is off."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -119,6 +123,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_node(state, around, api_fails=api_fails),
             _source("observer", state, around),
             *api,
+            *write_probe_checks(around.write_probe, around.kind, state, now),
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
             _foreign_telemetry(around) or _source("telemetry", state, around),

@@ -10,6 +10,7 @@ from typing import Final
 
 from raft_exporter import __version__
 from raft_exporter.cluster.evidence import ObservationKind, Role, Suffrage, Timer
+from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
@@ -21,6 +22,7 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import OUTPUT
+from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import NodeView, node_view
 from raft_exporter.views.earlier_series import NEVER_REJECTED
@@ -28,11 +30,14 @@ from raft_exporter.views.member_metrics import MemberMetrics, one_of
 from raft_exporter.views.metrics import Metric
 from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts
 from raft_exporter.views.process_metrics import process_metrics
-from raft_exporter.views.text_format import Family, Sample, render
+from raft_exporter.views.text_format import Buckets, Family, Sample, render
 from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 CONTENT_KIND: Final = "raft"
 """The ``kind`` of a node whose API is not used."""
+
+_FEW_WRITE_BOUNDS: Final = (0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
+"""The buckets of the write probe in the small set."""
 
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK_ACTIVE.name,
@@ -54,6 +59,7 @@ class Exposition:
     the event loop, all in seconds. ``store_errors`` returns the number of database errors, ``kind`` the
     system that the node belongs to, and ``reloads`` the result of the last configuration reload.
     ``better_url`` returns the sidecar that notifications link to, unless it is this one.
+    ``write_probe`` returns None if that is off.
     """
 
     def __init__(
@@ -70,7 +76,9 @@ class Exposition:
         health: HealthChecks | None = None,
         p99: Callable[[Timer, float], float | None] = lambda *_: None,
         better_url: Callable[[], str] = str,
+        write_probe: Callable[[], WriteProbe | None] = lambda: None,
     ) -> None:
+        self._write_probe = write_probe
         self._p99 = p99
         self._ended = {name: EndedSeries() for name in _WHILE_ACTIVE_IF_SMALL}
         self._texts = SteadyTexts(state)
@@ -123,6 +131,7 @@ class Exposition:
         members = self._member_metrics.collect(now, self._wall(), small=small)
         for metric, samples in chain(self._cluster(verdict, now, small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
+        yield from self._writes(verdict, small)
         yield from self._exporter(small, url.startswith("https:"))
         yield _internal_errors(url)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
@@ -199,7 +208,8 @@ class Exposition:
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
         problems = self._health.unmuted(state)
         active = {
-            (problem.check.name, problem.peer): self._wall() - (now - problem.since) for problem in problems
+            (problem.check.name, problem.peer): self._wall() - (now - self._health.start_of(problem))
+            for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
         # Released rules for a lost quorum read the 0 of node_isolated.
@@ -213,6 +223,13 @@ class Exposition:
 
         blind = {check.name for checks in self._health.missing_sources.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
+
+    def _writes(self, verdict: Verdict, small: bool) -> Iterator[Family]:
+        probe, bounds = self._write_probe(), _FEW_WRITE_BOUNDS if small else BOUNDS
+        yield metrics.WRITE_PROBES, [((result,), n) for result, n in probe.totals.items()] if probe else []
+        yield metrics.WRITE_PROBE_DURATION, [((), Buckets(probe.durations, bounds))] if probe else []
+        blocked = self._health.probe_meter.blocked_seconds
+        yield metrics.WRITES_BLOCKED, _one(round(blocked, 1)) if verdict.probes.can_tell else []
 
     def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
         inputs = self._state.inputs

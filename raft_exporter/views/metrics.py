@@ -299,6 +299,22 @@ HEALTH_CHECK_SINCE: Final = Metric(
 WRITES: Final = Metric(
     "raft_cluster_writes_possible", _G, f"Whether clients can write through most servers. {_UNKNOWN}"
 )
+WRITE_PROBES: Final = Metric(
+    "raft_write_probes_total",
+    _C,
+    "Write probes through this server, by result: worked, failed or cant_tell. Probes are more frequent at "
+    "the start of a failure, and rarer in a hang, so their ratio is not the availability.",
+    ("result",),
+)
+WRITE_PROBE_DURATION: Final = Metric(
+    "raft_write_probe_duration_seconds", _H, "Latency of the write probes through this server that worked."
+)
+WRITES_BLOCKED: Final = Metric(
+    "raft_cluster_writes_blocked_seconds_total",
+    _C,
+    "Time in which the write probes through most voters failed, or took over 2 s. A sidecar that is alone "
+    "counts by its own probe. There is no series while no probe can tell.",
+)
 EFFECT: Final = Metric(
     "raft_cluster_effect",
     _G,

@@ -15,6 +15,7 @@ from raft_exporter.views.times import duration
 
 MUTED: Final = "muted by an override"
 SUSPECTED: Final = "suspected"
+MEASURED: Final = "measured"
 
 
 class ProblemText(Struct, frozen=True):
@@ -33,7 +34,11 @@ class ProblemText(Struct, frozen=True):
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
-    """Yield the active incidents, those that are being confirmed, the solved ones, and what is unknown."""
+    """Yield failed write probes, the active, pending and solved incidents, and what is unknown."""
+    if failed := health.failed_writes:
+        yield ProblemText(
+            MEASURED, f"Writes through {failed.through} have failed for {duration(failed.since_seconds)}."
+        )
     if outage := health.suspected:
         yield ProblemText(SUSPECTED, _text(outage, f"for {duration(outage.since_seconds)}"), outage.action)
     for check in _listed(health.checks, health):

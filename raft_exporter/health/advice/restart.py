@@ -210,7 +210,8 @@ class _Restart:
         verdict = self.verdict
         voter, vote = verdict.voters[self.peer], verdict.vote
         # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
-        is_settled = (verdict.writes is not None and not self._may_be_firewalled()) or vote.is_down(self.peer)
+        is_known = verdict.inferred_writes is not None
+        is_settled = (is_known and not self._may_be_firewalled()) or vote.is_down(self.peer)
         is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
         return is_lost and is_settled and vote.is_proven_lost(self.peer)
 
@@ -248,6 +249,8 @@ class _Restart:
             if problem.peer != self.peer and (problem.restart is Restart.NO_OTHER or blocks_writes):
                 yield self._worded(problem).summary
                 return
+        if self.verdict.probes.fail and self.peer != self.verdict.leader:
+            yield "The write probes fail through most servers. Find the cause first."
 
     def _risk(self, quorum: Quorum, *, keeps_reserve: bool) -> Iterator[str]:
         """Yield why the other voters can't do without this one."""
@@ -273,7 +276,7 @@ class _Restart:
         without_log = [
             voter
             for voter in counting
-            if health.log.behind.get(voter) is None and verdict.writes is not False
+            if health.log.behind.get(voter) is None and verdict.inferred_writes is not False
         ]
         if len(counting) - len(without_log) < needed:
             how = (

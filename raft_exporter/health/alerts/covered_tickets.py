@@ -24,7 +24,10 @@ _TICKETS: Final = (
 """A cause comes before its consequences."""
 _IN_OUTAGE: Final = (node.DISK_FULL, node.ADDRESS_CHANGED, members.PEER_STALLED, members.REPLICATION_STALLED)
 """The others follow from any outage, or their steps need a leader."""
-_VAGUE: Final = {causes.NOT_FOLLOWING.name, leader.NO_ELECTION_OR_AUDIT.name, leader.SHORT_LIVED.name}
+_VAGUE: Final = {
+    cause.name
+    for cause in (causes.NOT_FOLLOWING, leader.NO_ELECTION_OR_AUDIT, leader.SHORT_LIVED, leader.RECURRING)
+}
 """These causes only describe what is observed."""
 
 AFTER_TICKET: Final = {

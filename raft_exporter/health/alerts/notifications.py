@@ -144,8 +144,11 @@ def worded(
         history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}" if len(step) <= _LONG_STEP else step
-    effect, introduced = check.effect, _introduced(problem, sidecar)
-    if problem.phase is Phase.UNVERIFIED:
+    effect = (present.cause and present.cause.effect) or check.effect
+    introduced = _introduced(problem, sidecar)
+    if problem.phase is Phase.UNVERIFIED and problem.blocks_writes:
+        detail = "The write probes still fail."
+    elif problem.phase is Phase.UNVERIFIED:
         why, first = _why_unverified(problem, state, silent)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
         step = f"{first} whether the problem persists. If it does: {step}"
@@ -288,7 +291,7 @@ def _as_suspicion(problem: Problem) -> Problem:
         return problem
     return replace(
         problem,
-        title=_MAY_BE_BLOCKED + problem.title.removeprefix(NO_WRITES),
+        title=_MAY_BE_BLOCKED + problem.title.removeprefix(problem.effect),
         summary=f"{problem.summary} {_SUSPECTED}",
         text=f"{problem.text} {_SUSPECTED}".strip(),
     )

@@ -26,6 +26,7 @@ from raft_exporter.health.problems.inhibition import COVERING, is_covered, is_pa
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.vote import is_most
+from raft_exporter.health.verdict.write_meter import Measurement
 
 HELD = 60.0
 """Seconds for which Prometheus still gets a problem after its end, so that a relapse sends nothing."""
@@ -150,11 +151,14 @@ class Published:
         if any(series.problem.check.affects_writes for series in present.values()):
             self._outage_at = now
 
-    def conclude(self, seen: CheckInput, verdict: Verdict) -> None:
-        """Add what the verdict says about the writes to each series."""
+    def conclude(self, seen: CheckInput, verdict: Verdict, probed: Measurement | None = None) -> None:
+        """Add what the verdict says about the writes to each series.
+
+        ``probed`` is the latest outage that the write probes have measured.
+        """
         series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
         outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
-        self.resolutions.update(verdict, outages)
+        self.resolutions.update(verdict, outages, probed)
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:

@@ -15,9 +15,10 @@ from raft_exporter.health.checks import causes, past_summary
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.leader import ALL_SEALED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.inputs.durations import rounded_up
+from raft_exporter.health.inputs.durations import exactly, rounded_up
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.verdict.write_meter import Measurement
 from raft_exporter.health.voters.standing import Standing
 
 ALL_WELL: Final = "All voters work."
@@ -39,13 +40,18 @@ class Resolutions:
         self._ended = 0.0
         self._is_exact = False
         """A sidecar has seen writes work before the outage."""
+        self._probed_end: float | None = None
+        """When the write probes last failed, if they have measured the outage up to a write that worked."""
         self._was_sealed = False
 
-    def update(self, verdict: Verdict, outages: Sequence[Problem]) -> None:
-        """Take each outage that has a series. It lasts until writes work."""
+    def update(self, verdict: Verdict, outages: Sequence[Problem], probed: Measurement | None) -> None:
+        """Take each outage that has a series. It lasts until writes work.
+
+        ``probed`` is the latest outage that the write probes have measured. Its times replace the estimates.
+        """
         now = verdict.vote.now
         if outages:
-            self._follow(verdict, outages)
+            self._follow(verdict, outages, probed)
         elif verdict.writes and now - self._outage_at >= _SAME_PAGE:
             self._began, self._was_sealed = None, False
         if not verdict.writes:
@@ -53,20 +59,30 @@ class Resolutions:
         elif not outages:
             self._worked_at = now
 
-    def _follow(self, verdict: Verdict, outages: Sequence[Problem]) -> None:
+    def _follow(self, verdict: Verdict, outages: Sequence[Problem], probed: Measurement | None) -> None:
         self._outage_at = verdict.vote.now
         if self._began is None:
-            self._began, self._is_exact = min(each.since for each in outages), self._worked_at > NEVER
-            if self._began - _SAME_PAGE < self._worked_at < self._began:
+            since = min(each.since for each in outages)
+            self._began, self._is_exact = since, self._worked_at > NEVER
+            if probed is not None and probed.start - _SAME_PAGE < since <= probed.end:
+                self._began = probed.start
+            elif since - _SAME_PAGE < self._worked_at < since:
                 self._began = self._worked_at
+        is_probed = probed is not None and probed.end > self._began and verdict.probes.work
+        self._probed_end = probed.end if probed is not None and is_probed else None
         self._was_sealed |= any(each.cause is ALL_SEALED for each in outages)
         for received in verdict.vote.fresh.values():
             if not self._is_exact and (age := received.assessment.outage_age) is not None:
                 self._began, self._is_exact = min(self._began, received.at - age), True
 
+    @property
+    def outage_start(self) -> float | None:
+        """When the present outage began. None if there is none, or if all sidecars have missed that."""
+        return self._began if self._is_exact else None
+
     def outage_age(self, now: float) -> float | None:
         """Return the seconds since the outage began, for the sidecars that have missed that."""
-        return max(now - self._began, 0.0) if self._began is not None and self._is_exact else None
+        return None if self.outage_start is None else max(now - self.outage_start, 0.0)
 
     def of(self, problem: Problem, seen: CheckInput, verdict: Verdict) -> str:
         """Return the text for a problem that has ended. It is empty without evidence of a repair."""
@@ -89,9 +105,11 @@ class Resolutions:
 
     def _after(self) -> str:
         """If all sidecars have missed the start, any duration could be far too short."""
-        if self._began is None or not self._is_exact:
+        if (began := self.outage_start) is None:
             return ""
-        return f", after {rounded_up(self._ended - self._began + _UNNOTICED)}"
+        if self._probed_end is not None:
+            return f", after {exactly(self._probed_end - began)}"
+        return f", after {rounded_up(self._ended - began + _UNNOTICED)}"
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:

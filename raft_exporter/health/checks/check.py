@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import Enum, StrEnum, auto
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
@@ -76,8 +76,13 @@ class CheckInput:
     faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
     """This node leads, and the check ``commit_stalled`` fires."""
-    outage_is_named: bool = False
-    """The last verdict has a problem that says that writes fail, or may fail."""
+    outages: Mapping[str, float] = field(default_factory=dict)
+    """The checks that have lately said that writes fail, or may fail, each with the last time that it did."""
+
+    @property
+    def outage_is_named(self) -> bool:
+        """Whether the last verdict has a problem that says that writes fail, or may fail."""
+        return self.now in self.outages.values()
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -157,6 +162,8 @@ class Cause(Struct, frozen=True):
     """What is wrong, more precisely than the summary of the check."""
     blocks_writes: bool | None = True
     """Whether it proves that most writes fail, if its check is about that. None: if most sidecars have it."""
+    effect: str = ""
+    """The effect on writes, if it is not that of the check."""
     urgent: bool = True
     """Whether the restart that its check asks for is the remedy."""
     settles_in: float = SETTLES_IN

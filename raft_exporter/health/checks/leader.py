@@ -41,6 +41,12 @@ _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
 
 
+_FAILOVER: Final = 40.0
+"""Seconds for which the write probes can fail without a page. A failover of Vault can take about 30 s."""
+_TAKES_OVER: Final = 20.0
+"""Seconds that a leader gets for its first write. Beside a frozen predecessor, it can need 15 s."""
+
+
 _SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
 
 _NOT_ACTIVE: Final = Cause(
@@ -59,6 +65,13 @@ SHORT_LIVED: Final = Cause(
     f"{_SEE_LOGS} If they show no panic or OOM kill, check CPU, disks and network.",
     "New leaders last only seconds.",
 )
+RECURRING: Final = Cause(
+    "recurring",
+    f"{_SEE_LOGS} Check the servers for a lack of memory or CPU, and for slow disks. A restart rarely helps.",
+    "The leader keeps pausing or changing.",
+    blocks_writes=False,  # the verdict decides that at each moment
+    effect="Writes fail or hang much of the time.",
+)
 PREVENT_ELECTIONS: Final = tuple(
     cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
 )
@@ -73,8 +86,12 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
         # The heartbeats of a leader that is not active serve no client.
         since = max(seen.state.node.leader_since, seen.state.started_at)
+    is_overdue = since is not None and seen.now - since >= seen.state.thresholds.no_leader_after
+    recurring_since = seen.trends.interruptions.recurring_since
     if _leaders_keep_failing(seen):
         yield _why_no_leader(seen)._replace(since=since, raise_after=0.0)
+    elif recurring_since is not None and not is_overdue:
+        yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING)
     elif since is not None:
         yield _why_no_leader(seen)._replace(since=since)
 
@@ -129,6 +146,7 @@ NO_LEADER: Final = HealthCheck(
         *PREVENT_ELECTIONS,
         causes.CRASHES,
         SHORT_LIVED,
+        RECURRING,
         causes.DISK_WAS_FULL,
     ),
     means_no_majority=True,
@@ -187,6 +205,14 @@ _NO_COMMITS: Final = Cause(
     "The leader {member} can't commit entries.",
     urgent=False,  # the followers can be the cause
 )
+PROBES_FAIL: Final = Cause(
+    "probes_fail",
+    "Run raft-exporter doctor on {member} and on a follower: it shows the error of the write probe, and the "
+    "server log. Repair that before you restart a server.",
+    "The write probes fail, although {member} is the leader.",
+    effect="Writes are blocked.",
+    urgent=False,  # the cause is unknown, so a restart may be wrong
+)
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
     for sign, cause in (causes.BY_SIGN | {Sign.EXPIRED: causes.API_EXPIRED}).items()
@@ -208,8 +234,26 @@ def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
         _unserved(seen),
         _no_commits(seen),
         connections.not_forwarded(seen),
+        _probes_fail(seen),
     )
     return islice(chain(*findings), 1)
+
+
+def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the leader if the write probes fail for longer than a failover, and no other page says why.
+
+    For example, a Nomad that has lost its encryption key has a healthy Raft, and refuses the writes. After
+    an election or another outage, the leader first gets time to take over. Otherwise, the last second of a
+    long outage would page again.
+    """
+    since, leader = seen.trends.probes.failing_since, seen.known.any_leader
+    if since is None or leader is None or leader not in seen.state.members:
+        return
+    others = (at for check, at in seen.outages.items() if check != LEADER_UNRESPONSIVE.name)
+    free_since = max((seen.state.node.leader_since, *others))
+    # It is never pending: the other causes of this check would inherit its start, and fire too early.
+    if seen.now - since >= _FAILOVER and seen.now - free_since >= _TAKES_OVER:
+        yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
 
 
 def _refuses_clients(seen: CheckInput) -> Iterator[Finding]:
@@ -246,6 +290,8 @@ def _unserved(seen: CheckInput) -> Iterator[Finding]:
 def _can_tell_service(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source that has shown an unresponsive leader still works."""
     node = seen.state.node
+    if finding.cause is PROBES_FAIL:
+        return seen.trends.probes.work or not seen.trends.probes.is_on
     if finding.cause is _NO_COMMITS:
         return has_commits(seen, finding)
     if finding.cause in {None, _AUDIT, _API_DOWN}:
@@ -285,6 +331,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         connections.NOT_FORWARDED,
         connections.NOT_IN_GOSSIP,
         _NO_COMMITS,
+        PROBES_FAIL,
         *_REFUSES_CLIENTS.values(),
     ),
     of_leader=True,

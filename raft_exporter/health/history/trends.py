@@ -6,13 +6,15 @@ from collections import deque
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign, Timer
-from raft_exporter.cluster.leadership import is_leaderless, leadership, may_have_restarted
+from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
+from raft_exporter.health.history.interruptions import Interruptions, unserved_since
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
+from raft_exporter.health.history.probed_writes import ProbedWrites, probed_writes
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
@@ -54,6 +56,8 @@ class Trends:
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
+        self.probes = ProbedWrites()
+        self.interruptions = Interruptions()
         self.rejoin = Rejoin()
         self.voters = VoterCounts()
         self.dropped = 0
@@ -103,15 +107,25 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
-        self._update_members(state, now)
+        self.probes = probed_writes(state, sidecar.write_probe, now)
+        leader = leadership(state, now)
+        self._update_interruptions(state, leader, now)
+        self._update_members(state, leader, now)
 
-    def _update_members(self, state: ClusterState, now: float) -> None:
-        node, leader = state.node, leadership(state, now)
+    def _update_interruptions(self, state: ClusterState, leader: Leadership, now: float) -> None:
+        starts = unserved_since(state, leader, now), self.probes.interrupted_since
+        since = min((start for start in starts if start is not None), default=None)
+        self.interruptions.update(since, now, len(state.members.voters))
+
+    def _update_members(self, state: ClusterState, leader: Leadership, now: float) -> None:
+        node = state.node
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.count_changes(node.leader_changes_total, now)
         opinion = state.recent_opinion(now)
         # A leader that is active by its own report serves the clients that reach it directly.
         serves = not opinion.requests_fail or state.reports.leader(state.thresholds, now) is not None
+        if self.probes.fail and self.probes.worked is None:
+            serves = False
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted, serves=serves)
         reports = state.reports.credible(state.thresholds, now)
         named = (received.leader for received in reports.values())

@@ -23,6 +23,14 @@ def rounded_up(seconds: float) -> str:
     return f"about {minutes} minutes" if minutes < 180 else f"about {ceil(minutes / 6) / 10:g} hours"
 
 
+def exactly(seconds: float) -> str:
+    """Return a duration that was measured, such as ``2 min 33 s``."""
+    minutes, rest = divmod(ceil(seconds), 60)
+    if minutes >= 60:
+        return f"{minutes // 60} h {minutes % 60} min"
+    return f"{minutes} min {rest} s" if minutes else f"{rest} s"
+
+
 def expiry(seconds_left: float) -> str:
     """Return the end of a sentence about a token or a certificate."""
     return f"expires in {in_words(seconds_left)}" if seconds_left > 0 else "has expired"

@@ -7,7 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.evidence import Sign, WriteProbeState
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
@@ -73,6 +73,8 @@ class SidecarStatus(Struct, frozen=True):
     """The Unix time at which this host booted, or 0."""
     uses_reports: bool = True
     """False if the configuration turns the reports off."""
+    write_probe: WriteProbeState | None = None
+    """None if the write probe is off."""
     test_alert: bool = False
     """An operator tests alert delivery."""
     disabled: frozenset[str] = frozenset()

@@ -13,8 +13,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
 from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.checks.leader import NO_LEADER, SHORT_LIVED, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, PROBES_FAIL, RECURRING, SHORT_LIVED, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ledger import Ledger
@@ -35,6 +36,9 @@ class Verdict(Struct, frozen=True, kw_only=True):
     has_leader: bool | None
     writes: bool | None
     """Whether clients can write through most servers. None if the sidecar can't tell."""
+    inferred_writes: bool | None
+    """The same without the write probes. Failing probes must not allow a restart that this would refuse."""
+    probes: ProbedWrites
     quorum: Quorum | None
     """None if the members are unknown."""
     voters: Mapping[str, Voter]
@@ -86,6 +90,8 @@ def judge(
     own_voters: Mapping[str, Voter],
     findings: Findings,
     ledger: Ledger,
+    *,
+    probes: ProbedWrites,
 ) -> Verdict:
     """Return the verdict at the time of the vote. It changes nothing, so each request can ask for it."""
     voters, now, known = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
@@ -97,23 +103,31 @@ def judge(
     proven = {problem.key: problem for problem in agreed if _is_proven(problem, vote, quorum, alone=alone)}
     if not alone:
         proven |= {
-            key: replace(problem, cant_tell=findings.cant_tell.checks.get(problem.check.name))
+            key: _with_probes(replace(problem, cant_tell=findings.cant_tell.checks.get(key[0])), probes)
             for key, problem in ledger.unverified(state, vote, voters, proven.values()).items()
         }
-    will_not_last = _NO_LEADER in proven and proven[_NO_LEADER].cause is SHORT_LIVED
-    if vote.leader and quorum and not will_not_last and _leader_commits(vote, voters, quorum.quorum):
-        proven.pop(_NO_LEADER, None)  # a check keeps firing for a moment after its condition has ended
+    is_denied = False
+    if no_leader := proven.get(_NO_LEADER):
+        commits = bool(vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum))
+        if no_leader.cause is RECURRING:  # the page stays between two pauses, but writes work then
+            proven[_NO_LEADER] = replace(no_leader, blocks_writes=not commits)
+        elif commits and no_leader.cause is not SHORT_LIVED:
+            del proven[_NO_LEADER]  # a check keeps firing for a moment after its condition has ended
+        else:
+            is_denied = no_leader.phase is Phase.FIRING
     problems, pending = _by_phase(proven.values())
-    is_denied = _NO_LEADER in proven and proven[_NO_LEADER].phase is Phase.FIRING
     leader = None if alone or is_denied else vote.leader
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
     is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
-    writes = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
+    inferred = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
+    writes = False if probes.fail else inferred  # bad news wins
     return Verdict(
         leader=leader,
         has_leader=has_leader,
         writes=writes,
+        inferred_writes=inferred,
+        probes=probes,
         quorum=quorum,
         voters=voters,
         problems=problems,
@@ -121,9 +135,15 @@ def judge(
         alone=alone,
         suspected=suspected,
         suspected_quorum=quorum_of(known, own_voters) if alone else quorum,
-        suspected_writes=_suspected_writes(suspected) if alone else writes,
+        suspected_writes=_suspected_writes(suspected) if alone and not probes.fail else writes,
         vote=vote,
     )
+
+
+def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
+    """Return an outage whose cause no sidecar can see any longer. Failing probes prove that it goes on."""
+    goes_on = probes.fail and unverified.check.affects_writes
+    return replace(unverified, blocks_writes=True) if goes_on else unverified
 
 
 def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
@@ -219,10 +239,12 @@ def _writes(
     *,
     has_leader: bool | None,
 ) -> bool | None:
-    """Return whether writes work. Both yes and no need proof."""
-    if any(problem.blocks_writes and problem.phase is Phase.FIRING for problem in problems):
+    """Return whether writes work, by the evidence besides the write probes. Both yes and no need proof."""
+    firing = (problem for problem in problems if problem.phase is Phase.FIRING)
+    if any(problem.blocks_writes and problem.cause is not PROBES_FAIL for problem in firing):
         return False
-    if quorum is None or not has_leader or any(problem.check.affects_writes for problem in problems):
+    is_doubted = any(problem.check.affects_writes and problem.cause is not RECURRING for problem in problems)
+    if quorum is None or not has_leader or is_doubted:
         return None
     return _leader_commits(vote, voters, quorum.quorum) or None
 

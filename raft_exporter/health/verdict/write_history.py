@@ -9,7 +9,7 @@ from typing import Final, NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, SHORT_LIVED
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.needs import unheard_main_loops
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -52,8 +52,12 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     """Return the sample of a verdict. Unless the sidecar ``sees_leader``, only new commits are evidence."""
     limits = state.thresholds
     problems = (*verdict.problems, *verdict.pending)
-    outages = (problem for problem in problems if problem.check.affects_writes)
+    outages = (
+        problem for problem in problems if problem.check.affects_writes and problem.cause is not RECURRING
+    )
     doubt = max((now - _earliest_start(outage, problems) for outage in outages), default=0.0)
+    if verdict.probes.can_tell and verdict.writes is not True:
+        return WriteSample(now, None, doubt=doubt)  # the probes measure this time more exactly
     if verdict.vote.leader and any(problem.cause is SHORT_LIVED for problem in problems):
         # The page stays until this leader has lasted, but it may already accept writes.
         return WriteSample(now, None, doubt=doubt)
@@ -89,7 +93,7 @@ class WriteHistory:
     def __init__(self) -> None:
         self.periods: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
         self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
-        """What the observer has shown. These periods are exact to about a second."""
+        """What the observer or the write probes have shown. These periods are exact to a few seconds."""
         self._last, self._last_wall = WriteSample(0.0, None), 0.0
 
     def restore(self, stored: Iterable[WritePeriod], measured: Iterable[WritePeriod] = ()) -> None:
@@ -109,6 +113,15 @@ class WriteHistory:
             self.measured.append(
                 WritePeriod(last.end if found.work else max(start, last.end), end, found.work)
             )
+
+    def add_probed(self, found: Measurement, offset: float) -> None:
+        """Add a period of the write probes. It usually extends the last one, but can also overlap it."""
+        start, end = found.start + offset, found.end + offset
+        last = self.measured[-1] if self.measured else None
+        if last is not None and last.work is found.work and start <= last.end and last.start <= end:
+            self.measured[-1] = WritePeriod(min(start, last.start), max(end, last.end), found.work)
+        else:
+            self.measured.append(WritePeriod(start, end, found.work))
 
     def add(self, sample: WriteSample, wall: float) -> None:
         """Add a sample that was taken at the Unix time ``wall``. The same sample counts once."""

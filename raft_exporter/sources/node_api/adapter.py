@@ -58,6 +58,11 @@ OF_TELEMETRY: Final = (
     *("raft_node_thread_saturation", "raft_peer_heartbeats_total", "raft_peer_heartbeat_duration_seconds"),
 )
 
+OF_WRITE_PROBE: Final = (
+    *("raft_write_probes_total", "raft_write_probe_duration_seconds"),
+    "raft_cluster_writes_blocked_seconds_total",
+)
+
 _T = TypeVar("_T")
 _Lasting = NodeIdentity | Configuration | ServerOpinion
 
@@ -74,6 +79,7 @@ class Condition(StrEnum):
     DATA_DIR = "`--data-dir`"
     EXPECTED_VOTERS = "`cluster.expected_voters`"
     PROBE_TLS = "`probe.tls`"
+    WRITE_PROBE = "write probe"
     NEVER = "no"
 
 
@@ -96,6 +102,22 @@ class Product(NamedTuple):
     """The name of the profile, if it is not the kind of the API."""
     version: str = ""
     auto_unseal: bool | None = None
+
+
+class WriteRequest(NamedTuple):
+    """A request that becomes one entry of the Raft log, and changes no data."""
+
+    method: str
+    path: str
+    status: int
+    """The status of the response if the entry was committed."""
+    permission: str
+    """The only permission that it needs."""
+    requirement: str
+    """What else it needs. ``doctor`` shows this if the server does not accept the request."""
+    body: object = None
+    answer: bytes = b""
+    """The beginning of that response, if the status is not enough."""
 
 
 class Adapter(ABC):
@@ -145,6 +167,9 @@ class Adapter(ABC):
     renews_token: ClassVar[bool] = False
     """Whether the sidecar logs in and renews its token, as ``vault_token.py`` does it."""
 
+    write_request: ClassVar[WriteRequest | None] = None
+    """The request of the write probe. None if the system has no write without an effect."""
+
     needs_special_request: ClassVar[bool] = False
     """Whether it answers the requests for its state also when it serves no clients."""
 
@@ -170,6 +195,7 @@ class Adapter(ABC):
         "raft_peer_heartbeat_duration_seconds": Condition.BOTH,
         "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
         "raft_node_main_loop_silence_seconds": Condition.TOKEN,
+        **dict.fromkeys(OF_WRITE_PROBE, Condition.NEVER),
         "raft_node_sealed": Condition.NEVER,
         "raft_node_cluster_info": Condition.NEVER,
         "raft_peer_autopilot_healthy": Condition.NEVER,

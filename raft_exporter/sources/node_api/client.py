@@ -159,7 +159,11 @@ class Api:
 
     async def post(self, path: str, body: object) -> HttpAnswer:
         """Send a POST request with a JSON body. NodeError as for :meth:`get`."""
-        return await self._send("POST", path, self.timeout, body)
+        return await self.send("POST", path, body)
+
+    async def send(self, method: str, path: str, body: object = None) -> HttpAnswer:
+        """Send a request at once, with an optional JSON body. NodeError as for :meth:`get`."""
+        return await self._send(method, path, self.timeout, body)
 
     async def _send(self, method: str, path: str, seconds: float, body: object = None) -> HttpAnswer:
         import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it

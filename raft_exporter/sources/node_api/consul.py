@@ -8,7 +8,7 @@ from msgspec import Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import parse_heartbeat_timeout, read
+from raft_exporter.sources.node_api.adapter import WriteRequest, parse_heartbeat_timeout, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
@@ -81,6 +81,14 @@ class ConsulAdapter(Agent):
     """A follower answers ``/v1/status/leader`` by itself."""
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
+    write_request = WriteRequest(  # no key has the index 1, so the condition fails when the entry is applied
+        "PUT",
+        "/v1/kv/raft-exporter/probe?cas=1",
+        status=200,
+        answer=b"false",
+        permission="write on the key raft-exporter/probe",
+        requirement="the probe needs the KV store of the server's API",
+    )
 
     @staticmethod
     def recognizes(answer: object) -> bool:

@@ -34,6 +34,7 @@ from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
     FORWARDING,
     NO_CONFIG,
+    OF_WRITE_PROBE,
     OPTIONAL_SHARE,
     PROMOTIONS,
     UNKNOWN_PROMOTIONS,
@@ -129,7 +130,10 @@ class Agent(Adapter):
 
     whoami_path = "/v1/acl/token/self?stale=true"
     raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
-    exports = Adapter.exports | {"raft_peer_autopilot_healthy": Condition.TOKEN}
+    exports = Adapter.exports | {
+        "raft_peer_autopilot_healthy": Condition.TOKEN,
+        **dict.fromkeys(OF_WRITE_PROBE, Condition.WRITE_PROBE),
+    }
     configuration_permission: ClassVar[str]
     """The permission to read the Raft configuration."""
     forwarded_path: ClassVar[str]

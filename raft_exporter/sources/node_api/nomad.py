@@ -8,7 +8,7 @@ from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import Condition, read
+from raft_exporter.sources.node_api.adapter import Condition, WriteRequest, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
@@ -68,6 +68,14 @@ class NomadAdapter(Agent):
     metrics_path = "/v1/metrics"
     metrics_setting = "set telemetry.prometheus_metrics = true in Nomad's configuration"
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
+    write_request = WriteRequest(  # no variable has the index 1, so the condition fails when it is applied
+        "PUT",
+        "/v1/var/raft-exporter/probe?cas=1",
+        body={"Items": {"probe": "1"}},
+        status=409,
+        permission="write on the variable raft-exporter/probe in the namespace default",
+        requirement="the probe needs Nomad 1.4 or later on all servers",
+    )
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
     forwarded_path = "/v1/status/leader"

@@ -27,7 +27,8 @@ from raft_exporter.sources.node_api.new_connection import NewConnections
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
-from raft_exporter.sources.node_api.vault_token import TokenKeeper
+from raft_exporter.sources.node_api.vault_token import NO_FORWARDING, TokenKeeper
+from raft_exporter.sources.node_api.write_probe import Target, WriteProbe
 from raft_exporter.sources.tls import tls_context
 
 _log = logging.getLogger(__name__)
@@ -87,6 +88,8 @@ class NodeSource(Poller):
         """The advice of the adapter. The health checks read it at each detection."""
         self._logged_hints: dict[str, str] = {}
         self._detected = asyncio.Event()
+        self._answered = asyncio.Event()
+        """Set when the server has reported its state, or that it is sealed."""
         self._slow: PatientRequest | None = None
         """Shows whether a leader whose answers are late answers at all. None while they are in time."""
         self._leads = False
@@ -102,6 +105,19 @@ class NodeSource(Poller):
         await self._detected.wait()
         if class_of(self.kind).renews_token:
             await self.keeper.run()
+
+    async def probe_writes(self, probe: WriteProbe, leader: Callable[[], str]) -> None:
+        """Run the write probe until cancelled, if the system has one. ``leader`` returns the node's leader.
+
+        It waits until the server has answered once. Otherwise, a wrong URL would look like an outage.
+        """
+        await self._answered.wait()
+        if request := class_of(self.kind).write_request:
+            await probe.run(lambda: Target(request, self.token, leader()), self._connect_as_client)
+
+    async def _connect_as_client(self, patience: float) -> Api:
+        self._inputs.requests += 1
+        return (await self._connect(patience, self.token)).without(NO_FORWARDING)
 
     async def test_new_connections(self) -> None:
         """Open a new connection regularly, and when the API answers again, until cancelled."""
@@ -160,6 +176,7 @@ class NodeSource(Poller):
                 evidence = await adapter.ask(await self._connect(patience, self.token))
         except SealedError:
             self._sealed = True
+            self._answered.set()
             self._lost()
             raise
         except (TimeoutError, NodeError) as error:
@@ -167,6 +184,7 @@ class NodeSource(Poller):
                 raise
             await self._ask_slow_leader(patience)
             raise NodeError("timeout", f"no complete answer within {patience:g} s") from None
+        self._answered.set()
         if adapter.refused_token:
             self.keeper.refused()
         leads = any(isinstance(each, NodeStatus) and each.role is Role.LEADER for each in evidence)

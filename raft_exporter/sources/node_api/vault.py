@@ -54,6 +54,7 @@ from raft_exporter.sources.node_api.adapter import (
     EVERY,
     FORWARDING,
     NO_CONFIG,
+    OF_WRITE_PROBE,
     OPTIONAL_SHARE,
     PROMOTIONS,
     UNKNOWN_PROMOTIONS,
@@ -61,6 +62,7 @@ from raft_exporter.sources.node_api.adapter import (
     Condition,
     OptionalHint,
     Product,
+    WriteRequest,
     id_at,
 )
 from raft_exporter.sources.node_api.client import Api
@@ -157,6 +159,13 @@ class VaultAdapter(Adapter):
     whoami_path = "/v1/sys/internal/ui/mounts"
     renews_token = True
     needs_special_request = True
+    write_request = WriteRequest(  # the key does not exist
+        "DELETE",
+        "/v1/cubbyhole/raft-exporter",
+        status=204,
+        permission="delete on cubbyhole/raft-exporter",
+        requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
+    )
     delivers = Adapter.delivers | {
         needs.MAIN_LOOPS: Condition.TOKEN,
         needs.LOGS: Condition.TOKEN,
@@ -168,6 +177,7 @@ class VaultAdapter(Adapter):
         needs.SNAPSHOTS: Condition.NEVER,
     }
     exports = Adapter.exports | {
+        **dict.fromkeys(OF_WRITE_PROBE, Condition.WRITE_PROBE),
         "raft_node_sealed": Condition.ALWAYS,
         "raft_node_version_info": Condition.ALWAYS,
         "raft_node_cluster_info": Condition.ALWAYS,

@@ -28,6 +28,7 @@ from raft_exporter.cluster.evidence import (
     Sign,
     Suffrage,
     UnverifiedProblem,
+    WriteResult,
 )
 from raft_exporter.cluster.names import HOST_NAME
 from raft_exporter.cluster.node import Node
@@ -177,6 +178,14 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
     back_for: _Age = 0.0
 
 
+class _WriteProbe(Struct, rename={"lasted": "lasted_seconds", "worked": "worked_seconds"}):
+    # The fields have the names of those of WriteProbeState.
+    result: WriteResult
+    lasted: _Age = 0.0
+    worked: _Age | None = None
+    is_only_slow: bool = False
+
+
 class _Assessment(
     Struct,
     rename=ASSESSMENT_KEYS
@@ -217,6 +226,8 @@ class _Assessment(
     """Sidecars before version 0.7.0 send neither this nor the following fields."""
     expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
     departed: _Ids = []
+    write_probe: _WriteProbe | None = None
+    """Sidecars before version 0.8.0 do not send it."""
 
 
 class _Seat(Struct):
@@ -437,6 +448,7 @@ def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
         expected_voters=known.expected_voters,
         waiting=list(known.waiting[:MAX_ENTRIES]),
         departed=[peer for peer in known.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
+        write_probe=_WriteProbe(**asdict(known.write_probe)) if known.write_probe else None,
         at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 

@@ -12,7 +12,7 @@ from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
-from raft_exporter.views.problems import MUTED, SUSPECTED, problem_texts
+from raft_exporter.views.problems import MEASURED, MUTED, SUSPECTED, problem_texts
 from raft_exporter.views.terminal.plain_text import plain
 
 _STYLES: Final = {
@@ -23,6 +23,7 @@ _STYLES: Final = {
     "solved": "green",
     MUTED: "dim",
     SUSPECTED: "bold red",
+    MEASURED: "bold red",
 }
 _INDENT: Final = "  "
 
@@ -49,7 +50,9 @@ class EffectLine:
 
     def __init__(self, health: HealthView) -> None:
         self._effect, self._label = health.effect, EFFECT_LABELS.get(health.effect)
-        if health.suspected:
+        if health.alone and (failed := health.failed_writes):
+            self._effect, self._label = Effect.WRITES_BLOCKED, f"✕ Writes through {failed.through} fail"
+        elif health.suspected:
             self._effect, self._label = Effect.AT_RISK, "? Writes may be blocked"
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
@@ -57,7 +60,9 @@ class EffectLine:
         if label := self._label:
             ink = "#FFFFFF" if self._effect in {Effect.WRITES_BLOCKED, Effect.HEALTHY} else "#000000"
             text = label.partition(" ")[2] if options.ascii_only else label
-            yield Text.assemble((text, f"bold {ink} on {EFFECT_COLOURS[self._effect]}"))
+            yield Text.assemble(
+                (plain(text, options.encoding), f"bold {ink} on {EFFECT_COLOURS[self._effect]}")
+            )
 
 
 def problems(health: HealthView) -> Iterator[Paragraph]:

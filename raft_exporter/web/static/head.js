@@ -27,7 +27,9 @@ export function drawHead({ node, members, health }, name) {
   setText(byId("cluster"), name || system);
   setText(byId("system"), name ? `${system}, ${size},` : `${size},`);
   setText(byId("node"), `seen from ${nameOf(node.id) ?? "this sidecar"}`);
-  showEffect(health.suspected ? "suspected" : health.effect || "unknown");
+  // A sidecar that is alone can't judge the cluster, but it knows the writes through its own server.
+  if (health.alone && health.failed_writes) showEffect("writes_blocked", `✕ Writes through ${health.failed_writes.through} fail`);
+  else showEffect(health.suspected ? "suspected" : health.effect || "unknown");
 }
 
 /** Show why the page is not up to date. `problem` is empty if it is. */
@@ -41,8 +43,8 @@ export function showConnection(problem) {
   if (problem) showEffect("stale");
 }
 
-function showEffect(effect) {
-  const [text, icon] = EFFECTS[effect];
+function showEffect(effect, text = EFFECTS[effect][0]) {
+  const icon = EFFECTS[effect][1];
   setText(byId("status"), text);
   setAttribute(document.body, "data-effect", effect);
   setAttribute(document.querySelector("link[rel=icon]"), "href", byId("icons").content.getElementById(icon).getAttribute("href"));

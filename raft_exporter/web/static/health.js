@@ -36,8 +36,10 @@ function drawVerdict(item, { health, quorum }) {
   const left = quorum.failure_tolerance;
   const spare = left > 0 ? `The cluster keeps its quorum if ${left} ${left === 1 ? "voter fails" : "voters fail"}.` : "";
   setAttribute(item, "data-severity", health.status === "ok" ? "ok" : "unknown");
-  setText(title, health.unknown || "No problems.");
-  setText(note, health.unknown ? "" : spare);
+  // In the first seconds of a failover, only the write probes know of it.
+  const failed = health.failed_writes && `Writes through ${health.failed_writes.through} fail.`;
+  setText(title, health.unknown || failed || "No problems.");
+  setText(note, health.unknown || failed ? "" : spare);
 }
 
 /** Update the list of problems: one block for each incident, and one for those that are resolved. */

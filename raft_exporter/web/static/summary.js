@@ -1,7 +1,7 @@
 // The cards: writes, failure tolerance and leader.
 
 import { byId, setAttribute, setText } from "./dom.js";
-import { duration, nameOf, shortNameOf, tolerance, voters } from "./words.js";
+import { duration, nameOf, shortNameOf, time, tolerance, voters } from "./words.js";
 
 /** By the state of the leader. In all other states, the page does not know whether it works. */
 const LEVELS = { online: "good", stalled: "bad", offline: "bad" };
@@ -30,10 +30,16 @@ export function drawSummary({ node, quorum, members, health }) {
   const contact = silence === null ? [] : [`last contact ${duration(silence)} ago`];
   setText(byId("leader-contact"), [...term, ...contact].join(", "));
 
-  const [writes, writesLevel] = WRITES[health.writes];
+  const failed = health.failed_writes;
+  const [writes, writesLevel] = failed && health.writes === null ? ["failing", "bad"] : WRITES[health.writes];
   setText(byId("writes"), writes);
   setAttribute(byId("writes"), "data-level", writesLevel);
-  setText(byId("commits"), health.writes ? commitRate(node.commit_index) : "");
+  setText(byId("commits"), failed ? failedSince(failed) : health.writes ? commitRate(node.commit_index) : "");
+}
+
+/** Return what the write probes prove. */
+function failedSince({ through, since_seconds: seconds }) {
+  return `Writes through ${through} have failed since ${time(Date.now() / 1000 - seconds, "short")}.`;
 }
 
 /** Only a lost quorum is red. None is green while writes are blocked. */

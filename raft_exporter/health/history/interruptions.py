@@ -1,0 +1,88 @@
+"""The window of the recent interruptions, which shows whether writes keep stopping.
+
+An interruption is a time in which no leader serves, or in which the write probes through most voters fail or
+are slow. Each one can be too short for any other check, as with an overloaded leader that works for 8 s and
+then pauses for 7 s. ``no_leader`` pages if they recur.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Final
+
+from raft_exporter.cluster.leadership import Leadership
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import State
+
+_WINDOW: Final = 300.0
+"""Seconds for which an interruption counts after its end."""
+_SHORTEST: Final = 2.0
+"""Seconds below which neither an interruption, nor the time between two of them, counts."""
+_MOST_RESTARTS: Final = 5
+"""In a larger cluster, a rolling restart is not expected to hit the leader more often within the window."""
+_MARGIN: Final = 2
+"""Interruptions that a page needs beyond those of a rolling restart. One of them can be a slow return."""
+_SHARE: Final = 0.25
+"""The share of the time that the interruptions must take, apart from the longest one."""
+_CALM: Final = 60.0
+"""Seconds without an interruption after which they no longer recur."""
+
+
+class Interruptions:
+    """The recent interruptions, and whether they recur.
+
+    Their length alone does not separate a fault from routine work: three hard reboots of the leader block
+    writes for about as many seconds as two minutes of pauses. Their number does, because a rolling restart
+    interrupts the writes at most once for each voter. So three voters need five interruptions, and five
+    voters need seven.
+    """
+
+    def __init__(self) -> None:
+        self._spans: deque[tuple[float, float]] = deque()
+        """The start and the end of each interruption, as observed times. The last one can be open."""
+        self.recurring_since: float | None = None
+        """The start of the first interruption of those that recur. None if they do not."""
+
+    def update(self, since: float | None, now: float, voters: int) -> None:
+        """Add the state at the observed time ``now``. ``since`` is the start of the open interruption."""
+        spans = self._spans
+        if since is not None:
+            start = since
+            while spans and start - spans[-1][1] < _SHORTEST:
+                start = min(start, spans.pop()[0])
+            spans.append((start, now))
+        while spans and now - spans[0][1] >= _WINDOW:
+            spans.popleft()
+        counted = [(start, end) for start, end in spans if end - start >= _SHORTEST]
+        needed = min(voters, _MOST_RESTARTS) + _MARGIN
+        if not counted or now - counted[-1][1] >= _CALM:
+            self.recurring_since = None
+        elif self.recurring_since is None and len(counted) >= needed and _take_much_time(counted[-needed:]):
+            self.recurring_since = counted[-needed][0]
+
+
+def _take_much_time(spans: list[tuple[float, float]]) -> bool:
+    """Leave out the longest one. Otherwise, a few short elections after a long outage would page again."""
+    lengths = [end - start for start, end in spans]
+    longest, whole = max(lengths), spans[-1][1] - spans[0][0]
+    return sum(lengths) - longest >= _SHARE * (whole - longest)
+
+
+def unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
+    """Return since when no leader serves, by the evidence besides the write probes. None if one may serve.
+
+    The followers name a leader that has paused until their election timeout, which is 5 to 10 s on Vault and
+    Consul. So a leader that does not answer counts like a missing one.
+    """
+    if not state.speaks_for_cluster or state.has_just_woken(now):
+        return None
+    reported = state.reports.leader(state.thresholds, now)
+    # A server that has paused does not tell its own sidecar that it still leads.
+    last_named = state.node.leader_id if leader.exists is None else ""
+    member = state.members.get(leader.id or reported or last_named)
+    if member is None:
+        return now if leader.exists is False else None
+    is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
+    if member.detected.state is State.STALLED or is_silent:
+        return now - min(member.without_contact(now), state.thresholds.suspect_after)
+    return None

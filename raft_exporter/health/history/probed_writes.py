@@ -1,0 +1,132 @@
+"""Whether writes work, according to the write probes of all sidecars.
+
+Each sidecar probes only its own server, and reports the result. This module counts those results. The
+verdict, the page about a leader that serves no writes, and the window of interruptions all use that count.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from msgspec import Struct
+
+from raft_exporter.cluster.evidence import Role, WriteProbeState, WriteResult
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.state import ClusterState
+
+
+class ProbedWrites(Struct, frozen=True):
+    """What the write probes show at one moment. Times are observed times. By default, no probe runs."""
+
+    is_on: bool = False
+    """A sidecar has the probe turned on, even if it can't tell."""
+    work: bool = False
+    """More probes work than fail or are slow."""
+    failing_since: float | None = None
+    """Since when the probes through most voters fail."""
+    interrupted_since: float | None = None
+    """Since when the probes through most voters fail or are slow."""
+    none_works_since: float | None = None
+    """Since when a probe fails or is slow, while no other one works. One sidecar is enough for this."""
+    worked: tuple[float, float] | None = None
+    """The first and the last time of the probes that work at present."""
+
+    @property
+    def fail(self) -> bool:
+        """Whether the probes through most voters fail."""
+        return self.failing_since is not None
+
+    @property
+    def can_tell(self) -> bool:
+        """Whether any probe works, fails or is slow."""
+        return self.worked is not None or self.none_works_since is not None
+
+
+class _Probe(NamedTuple):
+    """The probe through one voter. ``since`` and ``worked_at`` are observed times."""
+
+    state: WriteProbeState
+    since: float
+    worked_at: float | None
+    leads: bool
+    is_out: bool
+    """Its server is down, sealed or cut off. That explains a failure, whatever the other servers do."""
+
+    @classmethod
+    def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> _Probe:
+        worked_at = None if state.worked is None else at - state.worked
+        return cls(state, at - state.lasted, worked_at, leads, is_out)
+
+
+def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:
+    """Count the probes at the observed time ``now``. ``own`` is that of this sidecar, None if it is off."""
+    reported = list(_reported(state, own, now))
+    probes = [probe for probe in reported if probe is not None]
+    if not probes:
+        return ProbedWrites()
+    working = [probe for probe in probes if probe.state.result is WriteResult.WORKED]
+    troubled = [probe for probe in probes if probe.state.result is WriteResult.FAILED]
+    failing = [probe for probe in troubled if not probe.state.is_only_slow]
+    voters = len(state.members.voters)
+    abstentions = len(reported) - len(working) - len(troubled)
+    last_success = max((probe.worked_at or probe.since for probe in working), default=None)
+    return ProbedWrites(
+        is_on=True,
+        work=len(working) > len(troubled),
+        failing_since=_since_most(failing, voters, abstentions),
+        interrupted_since=_since_most(troubled, voters, abstentions),
+        none_works_since=_start(troubled) if troubled and not working else None,
+        worked=None if last_success is None else (min(probe.since for probe in working), last_success),
+    )
+
+
+def _reported(state: ClusterState, own: WriteProbeState | None, now: float) -> Iterator[_Probe | None]:
+    """Yield the probe of each voter whose sidecar reports. It is None if that sidecar has no probe."""
+    if state.was_removed or state.identities.is_outsider:
+        return
+    reports = state.reports.latest()
+    for voter in state.members.voters:
+        peer = voter.server.id
+        if peer == state.node.id:
+            leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
+            yield _Probe.of(own, now, leads=leads, is_out=is_out) if own else None
+        elif peer in reports and now - reports[peer].at < state.thresholds.gone_after:
+            received = reports[peer]
+            report, probe = received.report, received.assessment.write_probe
+            is_out = report.api_down or report.sealed or report.isolated
+            yield _Probe.of(probe, received.at, leads=report.leads, is_out=is_out) if probe else None
+
+
+def _since_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> float | None:
+    """Return since when enough of these probes fail to speak for the cluster. None if they are too few."""
+    oldest_first = sorted(failing, key=lambda probe: probe.since)
+    for count in range(1, len(failing) + 1):
+        if _are_most(oldest_first[:count], voters, abstentions):
+            return _start(oldest_first[:count])
+    return None
+
+
+def _are_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> bool:
+    """Return whether these failures show that the cluster takes no writes.
+
+    A sidecar that has no probe, or can't tell, abstains. So if only two of five sidecars have the probe,
+    their failures are enough. A sidecar that sends no report does not abstain, because this one may be cut
+    off from a majority that works.
+    """
+    if len(failing) >= majority(voters):
+        return True
+    unexplained = [probe for probe in failing if not probe.is_out]
+    if len(unexplained) == 1 and not unexplained[0].leads:
+        return False  # one follower may just be unable to forward its requests
+    return bool(unexplained) and len(unexplained) >= majority(voters - abstentions)
+
+
+def _start(failing: Sequence[_Probe]) -> float:
+    """Return when these probes began to fail together.
+
+    That is the first failure, unless one of them has worked since then. For example, if n3 has been down
+    for an hour, the outage begins only after the last write through n2.
+    """
+    last_good = (probe.since if probe.worked_at is None else probe.worked_at for probe in failing)
+    return max(min(probe.since for probe in failing), *last_good)

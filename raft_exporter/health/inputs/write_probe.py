@@ -1,0 +1,83 @@
+"""The results of this sidecar's write probes, reduced to the state that its report carries.
+
+``sources/node_api/write_probe.py`` sends the requests. ``health/history/probed_writes.py`` combines the
+states of all sidecars into an answer about the cluster.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
+from raft_exporter.cluster.states import NEVER
+
+INTERVAL: Final = 5.0
+"""Seconds between two probes. With 15 s, most pauses of an overloaded leader fall between two probes."""
+SLOW_AFTER: Final = 2.0
+"""Seconds after which an open probe is slow. A write that is sent into a short pause often still succeeds."""
+FAILED_AFTER: Final = 5.0
+"""Seconds after which an open probe has failed."""
+BRIEF_REFUSAL: Final = 10.0
+"""Seconds for which a server can refuse a valid token. Consul and Nomad do so while they take over."""
+
+
+class WriteProbeLog:
+    """Remembers since when the writes through this sidecar's server have worked, or have failed.
+
+    Call :meth:`sent` and :meth:`answered` for each probe, with the observed time.
+    """
+
+    def __init__(self) -> None:
+        self._result = WriteResult.CANT_TELL
+        self._sent_at: float | None = None
+        """When the open probe was sent. None between two probes."""
+        self._worked_at = NEVER
+        self._working_since: float | None = None
+        """Since when all probes have worked, and none of them was slow."""
+        self._failing_since: float | None = None
+        """When the first probe was sent that has failed since the last one that worked."""
+        self._refused_since: float | None = None
+        """Since when no probe can tell."""
+
+    def sent(self, now: float) -> None:
+        """Record the start of a probe."""
+        self._sent_at = now
+
+    def answered(self, result: WriteResult, now: float) -> None:
+        """Record the result of the open probe.
+
+        A brief refusal does not end a failure. For example, if probes fail for 20 s, a new leader refuses
+        the token for 5 s, and they fail again, then they have been failing for 25 s.
+        """
+        sent_at = now if self._sent_at is None else self._sent_at
+        if self.is_refused(now):
+            self._failing_since = None
+        self._result, self._sent_at = result, None
+        if result is WriteResult.WORKED:
+            if self._working_since is None or now - sent_at >= SLOW_AFTER:
+                self._working_since = now
+            self._worked_at, self._failing_since, self._refused_since = now, None, None
+        elif result is WriteResult.FAILED:
+            self._working_since = self._refused_since = None
+            if self._failing_since is None:
+                self._failing_since = sent_at
+        else:
+            self._working_since = None
+            if self._refused_since is None:
+                self._refused_since = now
+
+    def is_refused(self, now: float) -> bool:
+        """Return whether the probes have been unable to tell for longer than a change of the leader takes."""
+        return self._refused_since is not None and now - self._refused_since >= BRIEF_REFUSAL
+
+    def state(self, now: float) -> WriteProbeState:
+        """Return the state at the observed time ``now``. An open probe counts as soon as it is slow."""
+        worked = None if self._worked_at == NEVER else now - self._worked_at
+        waited = 0.0 if self._sent_at is None else now - self._sent_at
+        if self._result is WriteResult.FAILED and self._failing_since is not None:
+            return WriteProbeState(WriteResult.FAILED, now - self._failing_since, worked)
+        if waited >= SLOW_AFTER:
+            return WriteProbeState(WriteResult.FAILED, waited, worked, is_only_slow=waited < FAILED_AFTER)
+        if self._working_since is not None:
+            return WriteProbeState(WriteResult.WORKED, now - self._working_since, worked)
+        return WriteProbeState(WriteResult.CANT_TELL, 0.0, worked)

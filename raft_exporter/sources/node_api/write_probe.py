@@ -1,0 +1,192 @@
+"""The write probe: a request that passes through the Raft log, and changes no data.
+
+Each adapter describes the request of its system. This module sends it through the sidecar's own server, and
+sorts the answer into "worked", "failed" and "can't tell". ``health/inputs/write_probe.py`` keeps the results.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import re
+from collections.abc import Awaitable, Callable
+from http import HTTPStatus
+from math import ceil
+from typing import Final, NamedTuple
+
+from raft_exporter.cluster.evidence import WriteResult
+from raft_exporter.cluster.histogram import Histogram
+from raft_exporter.health.inputs.write_probe import FAILED_AFTER, INTERVAL, WriteProbeLog
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.logs import event
+from raft_exporter.runtime.secret import Secret
+from raft_exporter.runtime.tasks import start_once
+from raft_exporter.runtime.text import one_line
+from raft_exporter.sources.http import HttpAnswer
+from raft_exporter.sources.node_api.adapter import WriteRequest
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.throttle import PATIENT
+
+_log = logging.getLogger(__name__)
+
+_RETRY: Final = 1.0
+"""Seconds between two probes at the start of a failure, so that the end of a failover is measured exactly."""
+_QUICK_RETRIES: Final = 60
+"""The number of these probes. Later ones have the usual interval, because the server can log each error."""
+_LONGEST_WAIT: Final = 60.0
+"""Seconds for which a probe stays open at most. A hung server keeps each request that its client abandons."""
+_LONGEST_PAUSE: Final = 300.0
+"""Seconds between two probes that can't tell, at most. Consul logs an error for each forbidden request."""
+_STEP: Final = 1.0
+"""Seconds between two checks for a new leader or a new token, while the probe waits."""
+_MAX_ERROR: Final = 200
+
+_FAILURES: Final = {"redirect", "refused", "timeout"}
+"""The errors that each client would get. A TLS error can be the fault of the sidecar's own files."""
+_RATE_LIMIT: Final = re.compile(r"rate limit", re.IGNORECASE)
+_TOKEN: Final = re.compile(r"permission denied|ACL (token )?(not found|expired)", re.IGNORECASE)
+_BY_DESIGN: Final = re.compile(r"must be running version|DR secondary")
+"""Some versions send these refusals with a status from 500, which otherwise means that the write failed."""
+
+_TURN_OFF: Final = "remove node.api.write_probe"
+_SEE_RECIPE: Final = "docs/operations.md#turn-on-the-write-probe"
+
+
+class Answer(NamedTuple):
+    """The result of one probe. ``error`` is why it has not worked, and ``remedy`` helps if it can't tell."""
+
+    result: WriteResult
+    error: str = ""
+    remedy: str = ""
+
+
+class Target(NamedTuple):
+    """Where a probe goes. The probe compares two targets to notice a new leader or a new token."""
+
+    request: WriteRequest
+    token: Secret | None
+    leader: str
+
+
+def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> Answer:
+    """Return what a response means. Only an error of the server is a failure, and not a refusal."""
+    if answer.status == request.status and answer.body.startswith(request.answer):
+        return Answer(WriteResult.WORKED)
+    text = answer.body[: 16 * _MAX_ERROR].decode(errors="replace")
+    text = text.replace(token.reveal(), "***") if token else text
+    words = one_line(" ".join(text.split())[:_MAX_ERROR])
+    error = f"status {answer.status}{words and ': '}{words}"
+    if answer.status == HTTPStatus.TOO_MANY_REQUESTS or _RATE_LIMIT.search(text):
+        remedy = f"raise the rate limit, or exempt {request.path.partition('?')[0]} from it"
+    elif answer.status in {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN} or _TOKEN.search(text):
+        remedy = (
+            f"the token must be valid, and needs {request.permission}: run raft-exporter setup "
+            f"--write-probe, or see {_SEE_RECIPE}"
+        )
+    elif answer.status < 500 or answer.status == HTTPStatus.NOT_IMPLEMENTED or _BY_DESIGN.search(text):
+        remedy = f"{request.requirement}. Otherwise, {_TURN_OFF}"
+    else:
+        return Answer(WriteResult.FAILED, error)
+    return Answer(WriteResult.CANT_TELL, error, remedy)
+
+
+class WriteProbe:
+    """Sends one probe at a time, and counts the results. ``now`` returns the observed time."""
+
+    def __init__(self, now: Callable[[], float]) -> None:
+        self._now = now
+        self.log = WriteProbeLog()
+        self.totals = dict.fromkeys(WriteResult, 0)
+        self.durations = Histogram()
+        """The seconds of the probes that have worked."""
+        self.last: Answer | None = None
+        """None before the first result."""
+
+    async def run(self, target: Callable[[], Target], connect: Callable[[float], Awaitable[Api]]) -> None:
+        """Probe until cancelled. ``connect`` returns the API with a timeout in seconds."""
+        patience, repeated = FAILED_AFTER, 0
+        while True:
+            used, began = target(), self._now()
+            before = self.last and self.last.result
+            answer = await self._probe(used, target, connect, patience)
+            repeated = repeated + 1 if answer.result is before else 1
+            took = self._now() - began
+            if answer.result is WriteResult.WORKED:
+                patience = FAILED_AFTER
+                # The phase stays. Otherwise, a pause would align the probes of all sidecars.
+                await asyncio.sleep(INTERVAL - took % INTERVAL)
+                continue
+            if took >= patience:
+                patience = min(2 * patience, _LONGEST_WAIT)
+            for _ in range(ceil((_pause(answer.result, repeated) - took) / _STEP)):
+                await asyncio.sleep(_STEP)
+                if _is_new(target(), used):
+                    break
+            if _is_new(target(), used):
+                patience = FAILED_AFTER
+
+    async def _probe(
+        self,
+        used: Target,
+        target: Callable[[], Target],
+        connect: Callable[[float], Awaitable[Api]],
+        patience: float,
+    ) -> Answer:
+        """Send one probe, and record its result.
+
+        In a lasting hang, a probe stays open for longer and longer, and succeeds as soon as the server works
+        again. But one that was forwarded to a dead leader never does, so a new leader ends it.
+        """
+        began = self._now()
+        self.log.sent(began)
+        sent = start_once(PATIENT, _send(used, connect))
+        answer = Answer(WriteResult.CANT_TELL, "the sidecar has cancelled the probe")
+        try:
+            while not sent.done():
+                waited = self._now() - began
+                if waited >= patience or (waited >= FAILED_AFTER and _is_new(target(), used)):
+                    break
+                await asyncio.wait({sent}, timeout=_STEP)
+            no_answer = Answer(WriteResult.FAILED, f"no answer within {self._now() - began:.0f} s")
+            answer = sent.result() if sent.done() else no_answer
+        finally:
+            sent.cancel()
+            self._record(answer, began)
+        return answer
+
+    def _record(self, answer: Answer, began: float) -> None:
+        now, before = self._now(), self.last
+        self.log.answered(answer.result, now)
+        self.totals[answer.result] += 1
+        self.last = answer
+        if answer.result is WriteResult.WORKED:
+            self.durations.observe(now - began)
+        if before is None or before.result is not answer.result:
+            level = logging.INFO if answer.result is WriteResult.WORKED else logging.WARNING
+            event(_log, level, "write probe", result=answer.result, error=answer.error)
+
+
+async def _send(target: Target, connect: Callable[[float], Awaitable[Api]]) -> Answer:
+    request = target.request
+    try:
+        api = await connect(2 * _LONGEST_WAIT)  # the caller ends the request, by the observed time
+        return judged(request, await api.send(request.method, request.path, request.body), target.token)
+    except NodeError as error:
+        if error.reason in _FAILURES:
+            return Answer(WriteResult.FAILED, str(error))
+        return Answer(WriteResult.CANT_TELL, str(error), "the API of the server must answer first")
+
+
+def _is_new(target: Target, used: Target) -> bool:
+    return target.token is not used.token or target.leader not in {"", used.leader}
+
+
+def _pause(result: WriteResult, repeated: int) -> float:
+    """Return the seconds between the start of a probe that has not worked, and that of the next one.
+
+    ``repeated`` is the number of probes in a row with this result. After refusals, the pauses are 5, 5, 5,
+    10 and 20 s, and so on: a server that has just become the leader refuses a valid token for some seconds.
+    """
+    if result is WriteResult.FAILED:
+        return _RETRY if repeated <= _QUICK_RETRIES else INTERVAL
+    return min(INTERVAL * 2.0 ** min(max(repeated - 3, 0), 10), _LONGEST_PAUSE)

@@ -1,0 +1,36 @@
+"""What failing write probes prove. Each view shows it before the problems, which can only name a cause."""
+
+from __future__ import annotations
+
+from msgspec import Struct
+
+from raft_exporter.cluster.evidence import WriteResult
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.alerts.isolation import own_name
+from raft_exporter.health.checks.leader import RECURRING
+from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.verdict import Verdict
+
+
+class FailedWrites(Struct, frozen=True):
+    """The write probes have failed for ``since_seconds``.
+
+    ``through`` is "most servers". If the sidecar is alone, it is the name of its own server.
+    """
+
+    through: str
+    since_seconds: float
+
+
+def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -> FailedWrites | None:
+    """Return None unless the probes fail through most servers, or through the server of a lone sidecar."""
+    own = health.sidecar.write_probe
+    if verdict.probes.failing_since is not None:
+        through, since = "most servers", verdict.probes.failing_since
+    elif verdict.alone and own and own.result is WriteResult.FAILED and not own.is_only_slow:
+        through, since = own_name(state), verdict.vote.now - own.lasted
+    else:
+        return None
+    # The probes of a host that has just returned are younger than the outage.
+    lasting = (each for each in verdict.problems if each.blocks_writes and each.cause is not RECURRING)
+    return FailedWrites(through, verdict.vote.now - min(map(health.start_of, lasting), default=since))

@@ -1,0 +1,44 @@
+"""The line about the write probe in ``raft-exporter doctor``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from raft_exporter.cluster.evidence import WriteResult
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.config.schema import HAS_WRITE_PROBE, NO_WRITE_PROBE
+from raft_exporter.sources.node_api.write_probe import WriteProbe
+from raft_exporter.views.api_responses import NOT_USED, Check
+from raft_exporter.views.times import duration
+
+_NAME: Final = "write probe"
+_TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exporter setup --write-probe"
+
+
+def write_probe_checks(
+    probe: WriteProbe | None, system: str | None, state: ClusterState, now: float
+) -> Iterator[Check]:
+    """Yield the check. The ``probe`` is None if it is off. Only a ``system`` that has one gets a hint."""
+    if probe is None:
+        if system in HAS_WRITE_PROBE:
+            yield Check(_NAME, None, NOT_USED, _TURN_ON)
+    elif system not in HAS_WRITE_PROBE and (system is not None or state.inputs.up.get("observer")):
+        yield Check(_NAME, False, NO_WRITE_PROBE, "remove node.api.write_probe, or --write-probe")
+    else:
+        yield _result(probe, now)
+
+
+def _result(probe: WriteProbe, now: float) -> Check:
+    present, last = probe.log.state(now), probe.last
+    if present.result is WriteResult.FAILED and not present.is_only_slow:
+        error = last.error if last and last.result is WriteResult.FAILED else "no answer"
+        return Check(_NAME, False, f"has failed for {duration(present.lasted)}: {error}")
+    if last is None:
+        return Check(_NAME, None, "has no result yet")
+    if last.result is WriteResult.CANT_TELL:
+        # A new leader refuses a valid token for some seconds.
+        return Check(
+            _NAME, False if probe.log.is_refused(now) else None, f"can't tell: {last.error}", last.remedy
+        )
+    return Check(_NAME, True, f"worked {duration(present.worked)} ago")
