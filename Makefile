@@ -102,7 +102,7 @@ test-alone: $(WHOLE_LAB)
 test-exam: $(SECURED)
 	$(EXAMINE) --numprocesses 4 --part exam $(ARGS)
 
-test-vault test-openbao test-nomad test-consul test-rqlite: test-%: $(SECURED) $(call conda,oldest)
+test-vault test-openbao test-nomad test-consul test-rqlite: test-%: $(SECURED) $(call conda,oldest nomad-1.6)
 	$(EXAMINE) --numprocesses 4 --part $* $(ARGS)
 
 # The image and the packages contain this version.
@@ -133,7 +133,7 @@ chaos: $(call with,alerting network) build/raftnode ## Run random faults on a re
 		$(if $(ROUND),--round $(ROUND))
 
 .PHONY: exam
-exam: $(SECURED) $(call conda,oldest) ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
+exam: $(SECURED) $(call conda,oldest nomad-1.6) ## Examine routine work and faults on a secured cluster (root): SYSTEM=vault SEED=1 SECONDS=900
 	$(PYTHON_BIN) -m tests.exam $(if $(SYSTEM),--system $(SYSTEM)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
 		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)") \
@@ -240,7 +240,8 @@ build/raftnode: with-go
 CONDA_PACKAGES_servers := vault nomad
 CONDA_PACKAGES_kubernetes := kubernetes-client kubernetes-helm
 CONDA_PACKAGES_seaweedfs := seaweedfs
-build/servers build/kubernetes build/seaweedfs:
+CONDA_PACKAGES_nomad-1.6 := nomad=1.6.3
+build/servers build/kubernetes build/seaweedfs build/nomad-1.6:
 	micromamba create --yes --quiet --prefix "$(CURDIR)/$@" --channel conda-forge $(CONDA_PACKAGES_$(@F)) \
 		|| { rm -rf $@; exit 1; }
 

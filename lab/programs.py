@@ -74,8 +74,13 @@ def find(name):
 
 def find_oldest(name):
     """Return the path of the oldest version of a server. MissingError if it is not installed."""
+    return find_installed(name, "oldest")
+
+
+def find_installed(name, target):
+    """Return the path of an old server that ``make build/TARGET`` installs. MissingError if it has not."""
     return need(
-        f"an old {name} (make build/oldest)", lambda: shutil.which(name, path=BUILD / "oldest" / "bin")
+        f"an old {name} (make build/{target})", lambda: shutil.which(name, path=BUILD / target / "bin")
     )
 
 

@@ -288,6 +288,19 @@ class Cluster(RaftCluster):
         self._token_file.touch(mode=0o600)
         self._token_file.write_text(self.leader().make_token(lifetime))
 
+    @contextmanager
+    def without_write_permission(self):
+        """Give the sidecars a valid token that lacks the permission of the write probe."""
+        for server in self.servers:
+            server.grants_write_probe = False
+        self.write_token()
+        try:
+            yield
+        finally:
+            for server in self.servers:
+                server.grants_write_probe = True
+            self.write_token()
+
     def token(self):
         """Return the token of the sidecars."""
         return self._token_file.read_text()

@@ -90,9 +90,11 @@ class ConsulServer(AgentServer):
         self.wait()
 
     def make_token(self, lifetime: int = 86_400) -> str:
-        if "raft-exporter" not in [each["Name"] for each in self.call("GET", "/v1/acl/policies")]:
-            policy = {"Name": "raft-exporter", "Rules": self.example("policy.hcl")}
-            self.call("PUT", "/v1/acl/policy", policy)
+        known = (
+            each["ID"] for each in self.call("GET", "/v1/acl/policies") if each["Name"] == "raft-exporter"
+        )
+        path = f"/v1/acl/policy/{next(known, '')}".rstrip("/")
+        self.call("PUT", path, {"Name": "raft-exporter", "Rules": self.policy()})
         body = {"Policies": [{"Name": "raft-exporter"}], "ExpirationTTL": f"{lifetime}s"}
         token = self.call("PUT", "/v1/acl/token", body)
         return str(token["SecretID"])

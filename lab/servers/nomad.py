@@ -24,6 +24,7 @@ class NomadServer(AgentServer):
     config_flag = "-config"
     tls_name = "server.global.nomad"
     has_short_lease = True
+    has_long_elections = False
     has_regions = True
     gossip_port = 4648
     prometheus_setting = "prometheus_metrics = true"
@@ -82,7 +83,7 @@ class NomadServer(AgentServer):
         self.call(
             "POST",
             "/v1/acl/policy/raft-exporter",
-            {"Name": "raft-exporter", "Rules": self.example("policy.hcl")},
+            {"Name": "raft-exporter", "Rules": self.policy()},
         )
         body = {"Name": "raft-exporter", "Type": "client", "Policies": ["raft-exporter"]}
         body |= {"ExpirationTTL": f"{lifetime}s"} if self.tokens_expire else {}
@@ -93,6 +94,7 @@ class OldestNomadServer(NomadServer):
     """Nomad 1.3 can't keep a short log. It has no variables, so a namespace holds each value."""
 
     lacks_pre_vote = True
+    has_write_probe = False
     stays_out_after_leave = False
     tokens_expire = False
     trailing_logs_setting = ""

@@ -166,7 +166,7 @@ class OpenBaoServer(Server, OpenBaoNode):
         self.wipe()
 
     def make_token(self, lifetime: int = 86_400) -> str:
-        return self.token(self.example("policy.hcl"), explicit_max_ttl=f"{lifetime}s")
+        return self.token(self.policy(), explicit_max_ttl=f"{lifetime}s")
 
 
 class VaultServer(OpenBaoServer):

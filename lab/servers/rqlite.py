@@ -22,6 +22,8 @@ class RqliteServer(Server):
     api_port = 4001
     raft_port = 4002
     tokens_expire = False
+    has_write_probe = False
+    has_long_elections = False
     runs_sql = True
     reloads_authorities = False
     snapshot_save = "/db/backup"

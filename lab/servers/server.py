@@ -15,7 +15,7 @@ import requests
 from lab.certificates import Certificates
 from lab.disk import Disk
 from lab.faults import SERVERS_GROUP
-from lab.programs import ENDS_WITH_PARENT, find, find_oldest, with_host_name
+from lab.programs import ENDS_WITH_PARENT, find, find_installed, find_oldest, with_host_name
 from lab.servers import getting_started
 from lab.servers.variants import EXAMPLES, Variant
 from raft_exporter.demo.cluster import SUCCESS, RaftNode, until
@@ -61,8 +61,13 @@ class Server(RaftNode):
     tokens_expire: ClassVar[bool] = True
     has_audit_log: ClassVar[bool] = False
     has_seal: ClassVar[bool] = False
+    has_write_probe: ClassVar[bool] = True
+    has_long_elections: ClassVar[bool] = True
+    """Its followers wait for 5 s or more before they replace a leader that has paused."""
     can_stay_active: ClassVar[bool] = False
     """Whether a leader that joined with ``is_impatient`` stays active after it has lost its leadership."""
+    grants_write_probe = True
+    """Whether the policy of a variant with the write probe has its permission."""
     is_impatient = False
     """Whether the key is repeated until the server is unsealed, as many scripts do it."""
     reports_data_dir: ClassVar[bool] = True
@@ -139,6 +144,8 @@ class Server(RaftNode):
 
     def binary(self) -> str:
         """Return the path of its program; MissingError if there is none."""
+        if self.variant.key_files and not self.variant.oldest:
+            return find_installed(self.program, "nomad-1.6")
         return (find_oldest if self.variant.oldest else find)(self.program)
 
     @abstractmethod
@@ -284,6 +291,11 @@ class Server(RaftNode):
         more = f"  {self.prometheus_setting}\n" if self.variant.prometheus else ""
         path.write_text(self.example("telemetry.hcl").replace("\ntelemetry {\n", f"\ntelemetry {{\n{more}"))
         return [path]
+
+    def policy(self) -> str:
+        """Return the policy of the sidecars' token."""
+        may_write = self.variant.write_probe and self.grants_write_probe
+        return self.example("policy.hcl") + (self.example("policy-write-probe.hcl") if may_write else "")
 
     def example(self, name: str) -> str:
         """Return a file of the system's example with the address and paths of this server."""

@@ -38,6 +38,8 @@ class Sidecar(Process):
             text = getting_started.configuration_for(server) if variant.getting_started else _example(server)
             file.write_text(_with_restart_time(text, variant.restart_time))
             flags = ["--config", str(file)]
+        if variant.write_probe:
+            flags.append("--write-probe")
         if not server.on_host:
             flags += ["--listen", f"{server.host}:{SIDECAR_PORT}"]
         return cls(server, program, flags)

@@ -27,6 +27,8 @@ class Variant(Struct, frozen=True):
     * ``non_voters``: so many further servers never vote.
     * ``cleanup``: the autopilot removes dead servers. None keeps the default of the system.
     * ``wal``: Vault keeps its log in raft-wal, as a current Consul does.
+    * ``write_probe``: the sidecars have the write probe, and their token has its permission.
+    * ``key_files``: the servers are Nomad 1.6, which keeps its encryption keys in files beside Raft.
     """
 
     tls: bool = True
@@ -44,6 +46,8 @@ class Variant(Struct, frozen=True):
     non_voters: int = 0
     cleanup: bool | None = None
     wal: bool = False
+    write_probe: bool = False
+    key_files: bool = False
 
     @property
     def keeps_dead_servers(self):
@@ -93,12 +97,13 @@ VARIANTS = {
     "transit": Variant(auto_unseal=True),
     "one-line": ONE_LINE,
     "one-line-token": replace(ONE_LINE, acl=True, token=True),
+    "key-files": Variant(telemetry=False, getting_started=True, key_files=True),
 }
 _UNSUPPORTED = {
-    "vault": {"no-token", "probe.tls", "one-line"},
-    "openbao": {"no-token", "probe.tls", "one-line"},
-    "rqlite": {"getting-started", "no-token", "no-telemetry", "transit", "one-line-token"},
-    "consul": {"transit"},
+    "vault": {"no-token", "probe.tls", "one-line", "key-files"},
+    "openbao": {"no-token", "probe.tls", "one-line", "key-files"},
+    "rqlite": {"getting-started", "no-token", "no-telemetry", "transit", "one-line-token", "key-files"},
+    "consul": {"transit", "key-files"},
     "nomad": {"transit"},
 }
 """Without a token, some systems do not report their members. See docs/systems.md."""

@@ -217,6 +217,8 @@ def main(
     variant = chosen_variant(system, variant)
     chosen = names.replace(",", " ").split()
     try:
+        # A release before 0.8.0 refuses the flag of the write probe.
+        given = f"write_probe=0,{given}" if exporter else given
         shape = shapes.drawn(system, variant, chosen, random.Random(seed), given)
     except ValueError as error:
         raise click.UsageError(f"--shape and --steps: {error}") from error

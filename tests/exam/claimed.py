@@ -57,6 +57,7 @@ def is_met(cell, variant):
         Condition.TELEMETRY: variant.telemetry,
         Condition.BOTH: variant.reads_api and variant.telemetry,
         Condition.PROBE_TLS: variant.probe_tls,
+        Condition.WRITE_PROBE: variant.write_probe,
         Condition.OPERATOR_READ: False,
         Condition.NEVER: False,
     }.get(cell, True)

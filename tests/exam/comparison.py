@@ -16,6 +16,8 @@ LATE = 45.0
 """Seconds for which a number may be late. The sidecar sends its rarest request every 30 s."""
 _PAUSE = 3.0
 _CERTIFICATE = "raft_node_certificate_expiry_timestamp_seconds"
+_BLOCKED = "raft_cluster_writes_blocked_seconds_total"
+"""Unlike the released counters, it has no series without its source."""
 _OF_MAIN_LOOP = {"raft_node_main_loop_silence_seconds", "raft_node_thread_saturation"}
 
 
@@ -64,7 +66,8 @@ class Comparison:
         for name, condition in adapter_of(system).exports.items():
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
             values = [value for each in now.scrapes.values() for _, value in each.of(series)]
-            has_value = any(values) if series.endswith(("_total", "_count")) else bool(values)
+            is_zero_without_source = series.endswith(("_total", "_count")) and series != _BLOCKED
+            has_value = any(values) if is_zero_without_source else bool(values)
             self._with_value |= {name} if has_value else set()
             if has_value and condition is Condition.NEVER:
                 found[name] = f"{name} has a value, but docs/metrics.md says that it has none"

@@ -126,6 +126,15 @@ class Monitor:
             return bool(self._programs.query(f"ALERTS{{{selector}}}"))
         return True
 
+    def blocked_seconds(self, seconds):
+        """Return the "Time blocked" of the Cluster dashboard for the last seconds."""
+        query = (
+            "5 * sum_over_time(quantile by (cluster) (0.5, "
+            "irate(raft_cluster_writes_blocked_seconds_total[150s]) "
+            f"and raft_cluster_writes_blocked_seconds_total)[{seconds}s:5s])"
+        )
+        return sum(each.value for each in self._programs.query(query))
+
     def next_decisive_scrape(self, server, alert):
         """Return the time of the last scrape of a sidecar before the next evaluation of ``alert``."""
         groups = self._session.get(f"{self._programs.url}/api/v1/rules", timeout=30).json()["data"]["groups"]

@@ -50,13 +50,15 @@ def _short(system, *steps, **shape):
     return Case(system, "getting-started", replace(shapes.usual(system), **shape), steps)
 
 
-PAGE = [_short("vault", "majority-killed")]
+PAGE = [_short("vault", "majority-killed", write_probe=True)]
 NIGHTLY = [
     *(_short(system, "rolling-restart", "leader-disk-hangs") for system in _PACKAGED),
     _short("vault", "follower-killed", wal=True),
     _short("openbao", "standbys-cannot-forward", "majority-killed"),
     _short("nomad", "refresh-beside-dead-voter", voters=5),
     _short("vault", "new-pod"),
+    _short("vault", "leaders-pause"),
+    _short("openbao", "leaders-reboot", "measured-power-failure", write_probe=True),
 ]
 ALONE = [_short("nomad", "host-loses-packets")]
 """Beside other clusters, the busy CPU makes answers late without a fault."""

@@ -59,9 +59,13 @@ def _has_row(report, began):
 def _interruptions(report):
     found = []
     for since, lasted, state in re.findall(r"(?m)^\| ([^|]+) \| ([^|]+) \| (blocked|unknown) \|$", report):
-        seconds = sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)([hms])", lasted))
-        found.append((_unix_time(since), _unix_time(since) + seconds, state))
+        found.append((_unix_time(since), _unix_time(since) + seconds_in(lasted), state))
     return found
+
+
+def seconds_in(duration):
+    """Return the seconds in a text such as 2m33s."""
+    return sum(float(number) * _UNITS[unit] for number, unit in re.findall(r"([\d.]+)([hms])", duration))
 
 
 def _unix_time(text):

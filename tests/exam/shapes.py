@@ -1,4 +1,4 @@
-"""The shape of a cluster: its version, its size, its autopilot, and how often it is scraped."""
+"""The shape of a cluster: its version, size, autopilot, write probe and scrape interval."""
 
 from functools import cache
 from itertools import product
@@ -24,6 +24,7 @@ class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     non_voters: int = 0
     cleanup: bool = False
     wal: bool = False
+    write_probe: bool = False
     scrape_interval: int = GUIDE.scrape_interval
 
     def __str__(self):
@@ -55,12 +56,18 @@ def allowing(system, variant, names, **given):
         "non_voters": (0, 1) if kind.has_non_voters else (0,),
         "cleanup": (False, True) if kind.cleanup_settings else (False,),
         "wal": (False, True) if system == "vault" else (False,),
+        "write_probe": (False, True) if VARIANTS[variant].reads_api else (False,),
     }
     shapes = (Shape(*values) for values in product(*choices.values()))
     fitting = (
         each for each in shapes if all(getattr(each, key) == given[key] for key in choices.keys() & given)
     )
-    return [each for each in fitting if all(name in possible(system, variant, each) for name in names)]
+    return [
+        each
+        for each in fitting
+        if server_class(system, each.of(variant)).has_write_probe or not each.write_probe
+        if all(name in possible(system, variant, each) for name in names)
+    ]
 
 
 def drawn(system, variant, names, random, text=""):

@@ -15,6 +15,7 @@ from tests.exam import (
     faults,
     half_working,
     incidents,
+    measured_writes,
     open_tickets,
     outages,
     pods,
@@ -220,6 +221,19 @@ STEPS = {
     "token-in-snapshot": Kind(
         outages.token_in_snapshot, needs="token trailing_logs_setting gossip_port keeps_dead_servers"
     ),
+    "idle-leader-disk-hangs": Kind(
+        measured_writes.idle_leader_disk_hangs, is_alone=True, needs="write_probe samples_main_loop"
+    ),
+    "idle-follower-disk-hangs": Kind(
+        measured_writes.idle_follower_disk_hangs, needs="write_probe samples_main_loop three_voters"
+    ),
+    "leaders-pause": Kind(measured_writes.leaders_pause, stops=3, needs="token has_long_elections"),
+    "leaders-reboot": Kind(measured_writes.leaders_reboot, routine=True, stops=3, needs="token"),
+    "probe-forbidden": Kind(measured_writes.probe_forbidden, routine=True, needs="write_probe"),
+    "keyring-lost": Kind(measured_writes.keyring_lost, stops=2, needs="write_probe key_files"),
+    "measured-failover": Kind(measured_writes.measured_failover, needs="write_probe"),
+    "measured-disk-hang": Kind(measured_writes.measured_disk_hang, needs="write_probe samples_main_loop"),
+    "measured-power-failure": Kind(measured_writes.measured_power_failure, needs="write_probe"),
 }
 BASIC = (
     *(

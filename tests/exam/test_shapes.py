@@ -20,6 +20,7 @@ def test_the_seeds_draw_each_value_of_each_part():
         "non_voters": {0, 1},
         "cleanup": {False, True},
         "wal": {False},
+        "write_probe": {False, True},
         "scrape_interval": {5, 15, 60},
     }
     assert {each.wal for each in shapes("vault")} == {False, True}

@@ -21,7 +21,8 @@ def follow_link(exam, dead, *, have_majority):
 
 def mistakes(health, metrics, dead, *, is_outage):
     """Compare the output of ``health`` and a scrape with the names of the dead voters."""
-    first = " ".join(health.splitlines()[:_FIRST_LINES])
+    lines = [line for line in health.splitlines() if not line.startswith("measured: ")]
+    first = " ".join(lines[:_FIRST_LINES])
     effect = "Writes may be blocked" if is_outage else "One more failure stops writes"
     yield from (f"the first lines lack {words}" for words in (effect, *dead) if words not in first)
     value = re.search(r"(?m)^raft_cluster_effect (\S+)$", metrics)[1]
