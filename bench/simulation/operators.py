@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
+from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
 from raft_exporter.cluster.evidence import (
@@ -25,6 +26,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.inputs import write_probe
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -140,6 +142,8 @@ class _Sidecar(Sidecar):
         self._reader = Reader(self.state, self._health)
         script = self.world.script
         self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=script.restart_time)
+        first = now + self._phase * write_probe.INTERVAL
+        self._probe = SimulatedWriteProbe(self.world, self.raft, node, first) if script.write_probe else None
         self._low_disk = Spans(script.low_disk[node])
         self._now, self._planned = now, simulation.planned
         events = EventRecorder(EventLog(1), self._wall, lambda _: None)
@@ -225,9 +229,12 @@ class _Sidecar(Sidecar):
     def _detect(self, observed: float, now: float) -> None:
         self._now = now
         self._start_maintenance(now)
+        probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
             free_disk = _LOW_DISK if now in self._low_disk else _FREE_DISK
-            self._health.update(self.state, observed, replace(self._settings, free_disk=free_disk))
+            self._health.update(
+                self.state, observed, replace(self._settings, free_disk=free_disk, write_probe=probe)
+            )
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )

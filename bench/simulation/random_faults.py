@@ -57,6 +57,7 @@ class FaultKind(StrEnum):
     RESTART_TIME = "the sidecars have a restart time"
     SLOW_LINKS = "packets take 100 to 800 ms"
     LOW_DISK = "disk nearly full"
+    WRITE_PROBE = "the sidecars have the write probe"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -280,8 +281,9 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.clock_steps[fault.nodes[0]].append((0.0, -8.0))
         case FaultKind.THREE_VOTERS:
             script.nodes = NODES[:3]
-        case FaultKind.WRITES:
+        case FaultKind.WRITES | FaultKind.WRITE_PROBE:  # the entries of the probe make the logs grow too
             script.writes = True
+            script.write_probe |= fault.kind is FaultKind.WRITE_PROBE
         case FaultKind.NO_STORE:
             script.has_store = False
         case FaultKind.RESTART_TIME:

@@ -15,6 +15,7 @@ from lab.judges.history import RESTART_TIME
 _LOST_WITNESS: Final = 0.12
 _SHORT_OUTAGES: Final = 0.03
 _NEW_USER: Final = 0.7
+_WRITE_PROBE: Final = 0.5
 """Shares of the simulations."""
 
 _LASTING: Final = (5.0, 220.0)
@@ -26,6 +27,11 @@ _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE
 
 def scenario(seed: int) -> list[Fault]:
     """Return the faults and the settings of a simulation."""
+    has_probe = random.Random(f"write probe {seed}").random() < _WRITE_PROBE
+    return [*_without_probe(seed), *[Fault(FaultKind.WRITE_PROBE, ())] * has_probe]
+
+
+def _without_probe(seed: int) -> list[Fault]:
     rng = random.Random(f"scenario {seed}")
     if (draw := rng.random()) < _LOST_WITNESS + _SHORT_OUTAGES:
         faults = _lost_witness(rng) if draw < _LOST_WITNESS else _short_outages(rng)

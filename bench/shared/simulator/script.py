@@ -100,6 +100,8 @@ class Script:
     """The nodes whose sidecars fetch no reports."""
     writes: bool = False
     """Whether a client writes twice per second."""
+    write_probe: bool = False
+    """Whether the sidecars have the write probe."""
     maintenances: dict[str, Span] = field(default_factory=dict)
     """By node: when an operator on its host has started a maintenance for it."""
     shares_overrides: bool = False
