@@ -213,7 +213,9 @@ class Agent(Adapter):
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
-        is_needed = not self.situation.sees_main_loop and received_at >= self._metrics_from
+        # A server without a leader may have restarted between two polls. Its first interval is incomplete.
+        is_ready = bool(leader_address) and received_at >= self._metrics_from
+        is_needed = is_ready and not self.situation.sees_main_loop
         # A token that can't read the agent's state can't read its metrics either.
         main_loop = (
             []

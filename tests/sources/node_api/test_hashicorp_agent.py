@@ -628,6 +628,15 @@ async def test_consul_is_not_asked_for_metrics_that_it_cannot_encode(system, bef
     assert asked == ([False, False, True] if pauses and system is CONSUL else [True, True, True])
 
 
+async def test_the_metrics_of_a_server_that_may_just_have_restarted_prove_no_stall():
+    adapter, asked = NOMAD.adapter(), []
+    for state in ("healthy-follower", "quorum-lost-survivor"):
+        node = NOMAD.node({adapter.metrics_path: returns({"Timestamp": state})}, state)
+        await ask_once(node, adapter)
+        asked.append(adapter.metrics_path in node.paths())
+    assert asked == [True, False]
+
+
 @pytest.mark.parametrize(
     "answer",
     [denied(b"ACL not found"), returns(b"No cluster leader", 500, "text/plain"), hangs],
