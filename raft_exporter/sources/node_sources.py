@@ -11,7 +11,15 @@ from typing import Final
 import aiohttp
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Evidence, NodeStatus, Role, Sign, StatusLost, TelemetryHeard
+from raft_exporter.cluster.evidence import (
+    Evidence,
+    NodeStatus,
+    Role,
+    Sign,
+    StatusLost,
+    TelemetryHeard,
+    WriteResult,
+)
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import Config
@@ -305,7 +313,7 @@ class NodeSources:
                 timing=lambda: ApiTiming.of(self._state.thresholds.unit, api),
                 take=self._take_from_api,
                 inputs=self._state.inputs,
-                situation=lambda: Situation.of(self._state, self._now()),
+                situation=self._situation,
             )
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)
@@ -328,6 +336,11 @@ class NodeSources:
                 clock=self._now,
             )
             self._clients.start("node metrics", self._prometheus.run)
+
+    def _situation(self) -> Situation:
+        now, probe = self._now(), self.write_probe
+        works = probe is not None and probe.log.state(now).result is WriteResult.WORKED
+        return Situation.of(self._state, now, probe_works=works)
 
     def _session(self, socket: str) -> aiohttp.ClientSession:
         """Return the session that connects to a Unix socket, or to any TCP address if the path is empty."""

@@ -54,6 +54,8 @@ class Situation(Struct, frozen=True):
     """The sidecar of each member that is online reports its log."""
     sees_main_loop: bool = False
     """The telemetry of the node shows its main loop, or the sidecar has just begun to listen for it."""
+    probe_works: bool = False
+    """The write probe of this sidecar works, which shows that the server serves requests."""
     own_id: str | None = None
     servers: tuple[Server, ...] = ()
     """The members, from any source."""
@@ -62,7 +64,7 @@ class Situation(Struct, frozen=True):
     reporting_leader: ReportingLeader | None = None
 
     @classmethod
-    def of(cls, state: ClusterState, now: float) -> Situation:
+    def of(cls, state: ClusterState, now: float, *, probe_works: bool = False) -> Situation:
         """Return the situation at the observed time ``now``."""
         states = {peer: member.detected.state for peer, member in state.members.items()}
         online = [state.members[peer] for peer, detected in states.items() if detected is State.ONLINE]
@@ -80,6 +82,7 @@ class Situation(Struct, frozen=True):
             is_well=len(online) == len(states) and len(leaders) == 1,
             sees_logs=all(now - member.own_log_at < state.thresholds.gone_after for member in online),
             sees_main_loop=now - max(state.node.main_loop_seen_at, awaited_since) < _RECENT,
+            probe_works=probe_works,
             own_id=state.node.id,
             reporting_leader=ReportingLeader.of(state, now),
             offline=frozenset(

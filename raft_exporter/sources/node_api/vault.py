@@ -101,6 +101,8 @@ from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
 """Turns between two requests to the active node for the members. They show whether it serves clients."""
+_PROBED_PAUSE: Final = 15
+"""The same while the write probe shows that. The requests then only find members that have joined."""
 _LOGS_PAUSE: Final = 5
 """Turns between two requests for the logs of the members, if not all of their sidecars report them."""
 _OPINION_PAUSE: Final = 10
@@ -531,7 +533,8 @@ class VaultAdapter(Adapter):
         now = asyncio.get_running_loop().time()
         is_told = self._is_settled and self.situation.is_well and self.situation.reporting_leader is not None
         of_standby = _TOLD_PAUSE if is_told else _PAUSE
-        if self._pace.is_due(CONFIGURATION, of_standby if health.standby else _SERVED_PAUSE):
+        of_active = _PROBED_PAUSE if self.situation.probe_works else _SERVED_PAUSE
+        if self._pace.is_due(CONFIGURATION, of_standby if health.standby else of_active):
             servers = await self._optional(CONFIGURATION, self._ask_servers, api)
             if servers is not None or CONFIGURATION in self._failed:
                 self._servers, self._leader_until, self._late = servers, inf, 0

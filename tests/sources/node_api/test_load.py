@@ -64,6 +64,7 @@ async def audited(node, turns, count):
     ("node", "situation", "expected"),
     [
         (active(), WELL, {CONFIGURATION: 12, METRICS: 2, AUTOPILOT: 2}),
+        (active(), replace(WELL, probe_works=True), {CONFIGURATION: 4, METRICS: 2, AUTOPILOT: 2}),
         (standby(health=FORWARDS), WELL, {CONFIGURATION: 2, METRICS: 2}),
         (standby(), WELL, {CONFIGURATION: 2, METRICS: 2, AUTOPILOT: 3}),
         (
@@ -85,6 +86,7 @@ async def audited(node, turns, count):
     ],
     ids=[
         "active",
+        "active, with the write probe",
         "standby",
         "a standby that needs the forwarding test",
         "a member without sidecar",

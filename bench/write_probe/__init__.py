@@ -1,0 +1,1 @@
+"""Measures what the write probe costs a real Vault and its sidecars."""
