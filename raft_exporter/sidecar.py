@@ -266,6 +266,8 @@ class Sidecar:
         real = self._real()
         if self._clock.was_paused(real):
             self._add(SidecarPaused(), self._clock.tick(real))
+            if self._node.write_probe is not None:
+                self._node.write_probe.log.missed()
 
     def _add(self, evidence: Evidence, now: float) -> None:
         self._evidence.add_evidence(evidence, now)

@@ -51,7 +51,7 @@ REASONS: Final = {
     Reason.NO_EVIDENCE: "no data yet",
     Reason.JOINED: "joined the cluster recently",
     Reason.RESTORED: "state from before this sidecar restarted",
-    Reason.ISOLATED: "this node can't reach a majority of the voters",
+    Reason.ISOLATED: "the server beside this sidecar can't reach a majority of the voters",
     Reason.FRESH: "recent contact",
     Reason.INSTALLING_SNAPSHOT: "installing a snapshot",
     Reason.REFUSED: "the Raft port refuses connections",

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from operator import attrgetter
 from typing import Final
 
 from msgspec.structs import replace
@@ -21,6 +20,7 @@ from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.alerts.witness import Witness, witness_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
@@ -135,7 +135,7 @@ class HealthChecks:
         """Check the cluster at the observed time ``now``. Return the problems that began and ended."""
         self.sidecar, self._updated_at, self.measured, self.probed = sidecar, now, (), None
         try:
-            self._trends.update(state, now, sidecar)
+            self._trends.update(state, now, sidecar, paged_at=self.ledger.last_fired(_has_own_page, now))
             seen = self._seen(state, now)
             self.findings.update(seen, self.ledger.open)
             self.maintenance.update(seen)
@@ -248,16 +248,9 @@ class HealthChecks:
             voters_of(known, self.log, faults),
             faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
-            outages=self._outages(now),
+            outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
+            other_outage_at=self.ledger.last_fired(_besides_unresponsive, now),
         )
-
-    def _outages(self, now: float) -> dict[str, float]:
-        ended = sorted(self.ledger.resolved.values(), key=attrgetter("resolved_at"))
-        times = [
-            *((each, each.resolved_at) for each in ended),
-            *((each, now) for each in self.ledger.fired.values()),
-        ]
-        return {problem.check.name: at for problem, at in times if problem.check.affects_writes}
 
     def _faults(self, known: VoterInput) -> MemberFaults:
         def members(check: HealthCheck) -> set[str]:
@@ -380,6 +373,17 @@ class HealthChecks:
                 if (seconds := self.absences.wait_of(problem, now))
             ),
         )
+
+
+def _besides_unresponsive(problem: Problem) -> bool:
+    return problem.check.affects_writes and problem.check is not LEADER_UNRESPONSIVE
+
+
+def _has_own_page(problem: Problem) -> bool:
+    """Return whether it is an outage that pages without ``no_leader``. Isolation raises RaftQuorumLost."""
+    if problem.check is NODE_ISOLATED:
+        return problem.own
+    return problem.check.affects_writes and problem.check is not NO_LEADER
 
 
 def _may_page(verdict: Verdict, notices: Notices) -> bool:

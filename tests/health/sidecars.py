@@ -2,9 +2,10 @@
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Role, StatusLost
+from raft_exporter.cluster.evidence import Role, StatusLost, WriteResult
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.inputs.write_probe import WriteProbeLog
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService
@@ -175,3 +176,35 @@ class Sidecars:
         story = self[node]
         muted = tuple((peer, 600.0) for peer in story.table.overrides)
         return self.rewrite(replace(story.health.report(story.table, self.now), muted=muted))
+
+
+class ProbingSidecars(Sidecars):
+    """These sidecars have the write probe. By default, it works through each server that follows a leader."""
+
+    def __init__(self, size=3, *, probing=None):
+        self.probes = {node: WriteProbeLog() for node in probing or (each.id for each in self.servers[:size])}
+        self.results = {}
+        """The result of the probe through each server, if it is not the default. None: it gets no answer."""
+        self._open = set()
+        super().__init__(size, writes=True)
+
+    def restart(self, node, *, store=False):
+        self.probes |= {node: WriteProbeLog()} if node in self.probes else {}
+        return super().restart(node, store=store)
+
+    def all_probes(self, result):
+        """Let the probes through all servers have this result."""
+        self.results = dict.fromkeys(self.probes, result)
+        return self
+
+    def _observed(self, node):
+        if log := self.probes.get(node):
+            if node not in self._open:
+                log.sent(self.now)
+            usual = WriteResult.WORKED if self._follows(node) else WriteResult.FAILED
+            result = self.results.get(node, None if {node, self.leader} & self.frozen else usual)
+            self._open = self._open - {node} if result else self._open | {node}
+            if result:
+                log.answered(result, self.now)
+            self[node].sidecar = replace(self[node].sidecar, write_probe=log.state(self.now))
+        return super()._observed(node)

@@ -63,6 +63,7 @@ class Files:
                 "api": {
                     "url": f"http://{node}",
                     "kind": "consul",
+                    "write_probe": True,
                     "token_file": self.write("node.token", planted.text("node.api.token_file")),
                 },
             },

@@ -177,7 +177,9 @@ def test_an_isolated_sidecar_gives_a_plan_only_for_the_members_that_are_named_as
     isolated = view(member("n1"), unclear("n2"), unclear("n 3"))
     result = command(requests_mock, isolated)
     assert "Do not recover this cluster yet" in result.stdout
-    assert "n 3: this node can't reach a majority of the voters)" in " ".join(result.stdout.split())
+    assert "n 3: the server beside this sidecar can't reach a majority of the voters)" in " ".join(
+        result.stdout.split()
+    )
     assert "raft-exporter recovery-plan n2 'n 3'" in result.stdout
     assert "peers.json" not in result.stdout
     assert "peers.json" in command(requests_mock, isolated, "n2", "n 3").stdout

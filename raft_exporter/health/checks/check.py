@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
 from typing import Final, NamedTuple, TypeAlias
@@ -14,7 +14,7 @@ from raft_exporter.cluster.evidence import NodeStatus
 from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -76,13 +76,10 @@ class CheckInput:
     faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
     """This node leads, and the check ``commit_stalled`` fires."""
-    outages: Mapping[str, float] = field(default_factory=dict)
-    """The checks that have lately said that writes fail, or may fail, each with the last time that it did."""
-
-    @property
-    def outage_is_named(self) -> bool:
-        """Whether the last verdict has a problem that says that writes fail, or may fail."""
-        return self.now in self.outages.values()
+    outage_is_named: bool = False
+    """The last verdict has a problem that says that writes fail, or may fail."""
+    other_outage_at: float = NEVER
+    """When a check other than ``leader_unresponsive`` last said that."""
 
     @cached_property
     def status(self) -> NodeStatus | None:

@@ -249,8 +249,7 @@ def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
     since, leader = seen.trends.probes.failing_since, seen.known.any_leader
     if since is None or leader is None or leader not in seen.state.members:
         return
-    others = (at for check, at in seen.outages.items() if check != LEADER_UNRESPONSIVE.name)
-    free_since = max((seen.state.node.leader_since, *others))
+    free_since = max(seen.state.node.leader_since, seen.other_outage_at)
     # It is never pending: the other causes of this check would inherit its start, and fire too early.
     if seen.now - since >= _FAILOVER and seen.now - free_since >= _TAKES_OVER:
         yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)

@@ -12,7 +12,7 @@ from typing import Final
 
 from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import NEVER, State
 
 _WINDOW: Final = 300.0
 """Seconds for which an interruption counts after its end."""
@@ -43,21 +43,27 @@ class Interruptions:
         self.recurring_since: float | None = None
         """The start of the first interruption of those that recur. None if they do not."""
 
-    def update(self, since: float | None, now: float, voters: int) -> None:
-        """Add the state at the observed time ``now``. ``since`` is the start of the open interruption."""
+    def update(self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER) -> None:
+        """Add the state at the observed time ``now``. ``since`` is the start of the open interruption.
+
+        ``paged_at`` is when an outage last had another page. Earlier interruptions raise no second one,
+        because that would outlast the first, and arrive after the repair. For example, a disk that keeps
+        hanging only raises ``leader_stalled``.
+        """
         spans = self._spans
         if since is not None:
             start = since
             while spans and start - spans[-1][1] < _SHORTEST:
                 start = min(start, spans.pop()[0])
             spans.append((start, now))
-        while spans and now - spans[0][1] >= _WINDOW:
+        is_new = self.recurring_since is None
+        while spans and (now - spans[0][1] >= _WINDOW or (is_new and spans[0][0] <= paged_at)):
             spans.popleft()
         counted = [(start, end) for start, end in spans if end - start >= _SHORTEST]
         needed = min(voters, _MOST_RESTARTS) + _MARGIN
         if not counted or now - counted[-1][1] >= _CALM:
             self.recurring_since = None
-        elif self.recurring_since is None and len(counted) >= needed and _take_much_time(counted[-needed:]):
+        elif is_new and len(counted) >= needed and _take_much_time(counted[-needed:]):
             self.recurring_since = counted[-needed][0]
 
 
@@ -84,5 +90,5 @@ def unserved_since(state: ClusterState, leader: Leadership, now: float) -> float
         return now if leader.exists is False else None
     is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
     if member.detected.state is State.STALLED or is_silent:
-        return now - min(member.without_contact(now), state.thresholds.suspect_after)
+        return now - state.thresholds.suspect_after  # the detection has taken that long
     return None

@@ -87,8 +87,10 @@ class Trends:
         """Whether an empty ``disk`` is evidence that the disk does not fill up."""
         return self._disk.can_judge
 
-    def update(self, state: ClusterState, now: float, sidecar: SidecarStatus) -> None:
-        """Add the figures at the observed time ``now``."""
+    def update(
+        self, state: ClusterState, now: float, sidecar: SidecarStatus, *, paged_at: float = NEVER
+    ) -> None:
+        """Add the figures at the observed time ``now``. :class:`Interruptions` needs ``paged_at``."""
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
         self.voters.update(len(state.members.voters), now)
@@ -109,13 +111,10 @@ class Trends:
             )
         self.probes = probed_writes(state, sidecar.write_probe, now)
         leader = leadership(state, now)
-        self._update_interruptions(state, leader, now)
-        self._update_members(state, leader, now)
-
-    def _update_interruptions(self, state: ClusterState, leader: Leadership, now: float) -> None:
         starts = unserved_since(state, leader, now), self.probes.interrupted_since
         since = min((start for start in starts if start is not None), default=None)
-        self.interruptions.update(since, now, len(state.members.voters))
+        self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
+        self._update_members(state, leader, now)
 
     def _update_members(self, state: ClusterState, leader: Leadership, now: float) -> None:
         node = state.node

@@ -66,6 +66,10 @@ class WriteProbeLog:
             if self._refused_since is None:
                 self._refused_since = now
 
+    def missed(self) -> None:
+        """Record that the sidecar was paused. The probes around a pause prove nothing about it."""
+        self._working_since = None
+
     def is_refused(self, now: float) -> bool:
         """Return whether the probes have been unable to tell for longer than a change of the leader takes."""
         return self._refused_since is not None and now - self._refused_since >= BRIEF_REFUSAL

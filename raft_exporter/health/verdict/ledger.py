@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from typing import Final
 
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import UnverifiedProblem
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import State
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -45,6 +45,14 @@ class Ledger:
         """The problems that are past their delay, whether the other sidecars agree or not."""
         known = self.pending_or_suspected | self.open
         return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
+
+    def last_fired(self, matches: Callable[[Problem], bool], now: float) -> float:
+        """Return when a problem that ``matches`` last fired. ``NEVER`` if the ledger no longer has one."""
+        if any(map(matches, self.fired.values())):
+            return now
+        return max(
+            (problem.resolved_at for problem in self.resolved.values() if matches(problem)), default=NEVER
+        )
 
     def completed(self, problem: Problem) -> Problem:
         """Return a problem with what its record knows, and a report does not: its start and its members."""
@@ -152,10 +160,10 @@ class Ledger:
     def _replacement(self, problem: Problem, cut_off_by: str) -> str:
         if cut_off_by and problem.check.subject is not Subject.NODE:
             return cut_off_by
-        return next(
-            (whole[0] for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole)),
-            "",
-        )
+        wholes = (whole for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole))
+        # An outage is not solved while it goes on for another reason, as when voters return without a leader.
+        outages = (key for key, other in self.fired.items() if other.check.affects_writes)
+        return next((key[0] for key in (*wholes, *(outages if problem.check.affects_writes else ()))), "")
 
 
 def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:

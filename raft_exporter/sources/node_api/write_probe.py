@@ -100,10 +100,17 @@ class WriteProbe:
         self.durations = Histogram()
         """The seconds of the probes that have worked."""
         self.last: Answer | None = None
-        """None before the first result."""
+        """None before the first result, and while no probe runs."""
 
     async def run(self, target: Callable[[], Target], connect: Callable[[float], Awaitable[Api]]) -> None:
         """Probe until cancelled. ``connect`` returns the API with a timeout in seconds."""
+        try:
+            await self._repeat(target, connect)
+        finally:  # the last result must not count while no probe follows
+            self.log.answered(WriteResult.CANT_TELL, self._now())
+            self.last = None
+
+    async def _repeat(self, target: Callable[[], Target], connect: Callable[[float], Awaitable[Api]]) -> None:
         patience, repeated = FAILED_AFTER, 0
         while True:
             used, began = target(), self._now()
@@ -140,7 +147,6 @@ class WriteProbe:
         began = self._now()
         self.log.sent(began)
         sent = start_once(PATIENT, _send(used, connect))
-        answer = Answer(WriteResult.CANT_TELL, "the sidecar has cancelled the probe")
         try:
             while not sent.done():
                 waited = self._now() - began
@@ -151,7 +157,7 @@ class WriteProbe:
             answer = sent.result() if sent.done() else no_answer
         finally:
             sent.cancel()
-            self._record(answer, began)
+        self._record(answer, began)
         return answer
 
     def _record(self, answer: Answer, began: float) -> None:

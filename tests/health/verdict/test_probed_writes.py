@@ -1,0 +1,246 @@
+"""Bad news wins: the write probes can add a page and make a time exact, but remove no page."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.health.checks.leader import PROBES_FAIL
+from raft_exporter.health.problems.problem import Phase
+from raft_exporter.health.verdict.write_history import WriteHistory, impact
+from raft_exporter.views.failed_writes import FailedWrites
+from tests.cluster.story import unanswered, unreachable
+from tests.health.sidecars import ProbingSidecars, Sidecars
+
+WORKED, FAILED, CANT_TELL = WriteResult
+PAGE = "leader_unresponsive", "n1"
+
+
+def exported(sidecars):
+    return {key for node in sidecars.stories for key in sidecars[node].health.published.series}
+
+
+def writes(sidecars):
+    return {verdict.writes for verdict in sidecars.verdicts()}
+
+
+def paged():
+    sidecars = ProbingSidecars().run(30).all_probes(FAILED).run(45)
+    assert exported(sidecars) == {PAGE}
+    return sidecars
+
+
+@pytest.mark.parametrize("result", [FAILED, None], ids=["error", "no answer"])
+def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
+    sidecars = ProbingSidecars().run(30).all_probes(result).run(6)
+    assert {(each.health.status, each.health.effect) for each in map(sidecars.view, sidecars.stories)} == {
+        ("critical", "writes_blocked")
+    }
+    assert sidecars.view("n2").health.failed_writes == FailedWrites("most servers", 5.5)
+    assert exported(sidecars.run(34)) == set()
+    assert sidecars.run(1).answers() == {("n1", False, "leader_unresponsive n1")}
+    title = sidecars["n3"].health.published.series[PAGE].problem.title
+    assert title == "Writes are blocked. The write probes fail, although n1 is the leader."
+
+
+@pytest.mark.slow
+def test_the_last_message_has_the_measured_duration():
+    sidecars = paged().run(108)
+    sidecars.results = {}
+    texts = {story.health.published.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
+    assert texts == {"Writes work again, after 2 min 33 s. All voters work."}
+
+
+@pytest.mark.parametrize(
+    ("size", "probing", "failing", "pages"),
+    [
+        (3, "n1 n2 n3", "n2", False),
+        (3, "n2", "n2", False),
+        (3, "n1 n2", "n2", False),
+        (3, "n1 n2 n3", "n1", False),
+        pytest.param(5, "n1 n2 n3 n4 n5", "n2 n3", False, marks=pytest.mark.slow),
+        (3, "n1 n2 n3", "n2 n3", True),
+        (3, "n1", "n1", True),
+        pytest.param(5, "n2 n3", "n2 n3", True, marks=pytest.mark.slow),
+        pytest.param(5, "n1 n2 n3", "n2 n3", True, marks=pytest.mark.slow),
+    ],
+)
+def test_most_probes_must_fail_and_a_sidecar_without_one_is_no_vote_against(size, probing, failing, pages):
+    sidecars = ProbingSidecars(size, probing=probing.split())
+    sidecars.results = dict.fromkeys(failing.split(), FAILED)
+    assert exported(sidecars.run(45)) == ({PAGE} if pages else set())
+    assert writes(sidecars) == {not pages}
+
+
+@pytest.mark.slow
+def test_the_only_probes_fail_because_their_servers_are_down():
+    sidecars = ProbingSidecars(5, probing=["n4", "n5"])
+    for node in ("n4", "n5"):
+        sidecars[node].table.inputs.up["node"] = False
+    sidecars.dead = {"n4", "n5"}
+    assert writes(sidecars.run(50)) == {True}
+
+
+@pytest.mark.slow
+def test_a_minority_that_is_cut_off_does_not_speak_for_the_cluster():
+    sidecars = ProbingSidecars(5)
+    for one in ("n4", "n5"):
+        for other in ("n1", "n2", "n3"):
+            sidecars.blocked |= dict.fromkeys([(one, other), (other, one)], unreachable)
+            sidecars.deaf |= {(one, other), (other, one)}
+    assert [sidecars.run(25)[node].verdict().writes for node in ("n1", "n5")] == [True, None]
+
+
+@pytest.mark.slow
+def test_a_follower_that_has_been_down_for_long_does_not_shorten_the_wait():
+    sidecars = ProbingSidecars()
+    sidecars.results = {"n3": FAILED}
+    sidecars.run(60).results["n2"] = FAILED
+    assert exported(sidecars.run(38)) == set()
+    assert exported(sidecars.run(3)) == {PAGE}
+
+
+def test_probes_that_cannot_tell_raise_no_page_even_after_a_failure():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(35).all_probes(CANT_TELL)
+    assert exported(sidecars.run(60)) == set()
+    assert sidecars.statuses() == {"ok"}
+
+
+@pytest.mark.slow
+def test_probes_that_cannot_tell_end_no_page():
+    sidecars = paged().all_probes(CANT_TELL).run(90)
+    assert {(each.cause, each.phase) for verdict in sidecars.verdicts() for each in verdict.problems} == {
+        (PROBES_FAIL, Phase.UNVERIFIED)
+    }
+    assert writes(sidecars) == {None}
+    assert sidecars.all_probes(WORKED).run(5).answers() == {("n1", True)}
+
+
+def test_the_page_ends_if_the_probe_is_turned_off():
+    sidecars = paged()
+    sidecars.probes = {}
+    for story in sidecars.stories.values():
+        story.sidecar = replace(story.sidecar, write_probe=None)
+    assert sidecars.run(5).answers() == {("n1", True)}
+
+
+def stall_leader(sidecars):
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    return sidecars.run(20)
+
+
+def test_working_probes_remove_no_page():
+    assert stall_leader(ProbingSidecars()).answers() == stall_leader(Sidecars(writes=True)).answers()
+
+
+@pytest.mark.slow
+def test_another_page_about_the_outage_is_enough_even_in_its_last_seconds():
+    sidecars = stall_leader(ProbingSidecars().all_probes(None)).run(60)
+    assert exported(sidecars) == {("leader_stalled", "n1")}
+    sidecars.blocked = {}
+    assert PAGE not in exported(sidecars.run(15))
+    assert exported(sidecars.run(30)) == {PAGE}
+
+
+def test_a_new_leader_gets_time_for_its_first_write():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(35)
+    sidecars.leader = "n2"
+    assert exported(sidecars.run(19)) == set()
+    assert exported(sidecars.run(2)) == {("leader_unresponsive", "n2")}
+
+
+@pytest.mark.slow
+def test_an_outage_stays_blocked_when_its_only_witness_stops():
+    sidecars = ProbingSidecars().all_probes(FAILED)
+    sidecars.status["n1"] = {"fsm_pending": 5, "applied_index": 1}
+    assert exported(sidecars.run(45)) == {("apply_stalled", "n1")}
+    sidecars.stopped = {"n1"}
+    health = sidecars.run(30).view("n2").health
+    (problem,) = health.checks
+    assert (health.effect, problem.unverified, problem.text) == (
+        "writes_blocked",
+        True,
+        "The write probes still fail.",
+    )
+    assert problem.title.startswith("Writes hang.")
+
+
+@pytest.mark.parametrize("seconds", [6, 45])
+def test_failing_probes_allow_only_the_restart_of_the_leader(seconds):
+    assert ProbingSidecars().run(30).all_probes(FAILED).run(seconds).released() == {"n1"}
+
+
+@pytest.mark.slow
+def test_failing_probes_allow_no_restart_that_the_checks_refuse():
+    sidecars = ProbingSidecars()
+    sidecars.answers_with = {node: {"last_log_index": None} for node in sidecars.stories}
+    sidecars.status = {node: {"last_log_index": None, "commit_index": None} for node in sidecars.stories}
+    assert sidecars.run(70).released() == set()
+    assert sidecars.all_probes(FAILED).run(45).released() == set()
+
+
+class Recorded(ProbingSidecars):
+    """Keeps the periods of n2's sidecar, which its status page and a report show."""
+
+    def __init__(self):
+        self.history = WriteHistory()
+        super().__init__()
+
+    def run(self, seconds):
+        for _ in range(round(2 * seconds)):
+            health = super().run(0.5)["n2"].health
+            self.history.add(health.writes, self.now)
+            if health.probed:
+                self.history.add_probed(health.probed, 0.0)
+        return self
+
+    def outages(self):
+        return impact(self.history.periods, 10, self.now, self.history.measured).blocked
+
+
+@pytest.mark.slow
+def test_a_power_failure_has_one_start_although_the_hosts_return_sealed():
+    sidecars = Recorded().run(25)
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n1", "n3"}, {"n1", "n3"}, ""
+    health = sidecars.run(100).view("n2").health
+    assert (health.effect, health.failed_writes) == ("unknown", FailedWrites("n2", 99.5))
+    for node in ("n1", "n3"):
+        sidecars.restart(node, store=True).evidence[node] = [StatusLost(sealed=True)]
+    for node in sidecars.run(40).stories:
+        health = sidecars.view(node).health
+        outage = health.checks[0]
+        assert outage.title == "No writes are possible. n1 and n3 are sealed. The quorum is lost."
+        assert (outage.since_seconds, health.failed_writes.since_seconds) == pytest.approx((140, 140), abs=1)
+        assert not any(each.check in {"quorum_lost", "no_leader"} for each in health.ending)
+    sidecars.dead, sidecars.leader, sidecars.evidence = set(), "n2", {node: [] for node in sidecars.stories}
+    assert sidecars.run(20).outages() == [pytest.approx((30, 170), abs=1)]
+    meters = [sidecars[node].health.probe_meter.blocked_seconds for node in ("n1", "n2")]
+    assert meters == pytest.approx([40, 140], abs=2)
+
+
+@pytest.mark.slow
+def test_a_sidecar_that_was_cut_off_learns_that_writes_have_worked():
+    sidecars = Recorded().run(25)
+    sidecars.block("n2", unreachable, reports=True)
+    assert len(sidecars.run(40).outages()) == 1
+    sidecars.blocked, sidecars.deaf = {}, set()
+    assert sidecars.run(20).outages() == []
+
+
+def test_a_follower_that_is_down_blocks_no_writes():
+    sidecars = Recorded().run(25)
+    sidecars.dead = {"n2"}
+    assert sidecars.run(40).outages() == []
+    assert sidecars["n2"].health.probe_meter.blocked_seconds == 0
+
+
+def test_a_working_probe_through_the_leader_does_not_refute_the_failures_of_most_servers():
+    sidecars = Recorded().run(25)
+    sidecars.results = {"n2": FAILED, "n3": FAILED}
+    sidecars.run(30).results = {}
+    assert sidecars.run(20).outages() == [pytest.approx((30, 60), abs=1)]
+
+
+def test_a_removed_node_does_not_count_the_probes():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(10)
+    sidecars["n3"].table.remaining_members = frozenset({"n1", "n2"})
+    assert not sidecars["n3"].verdict().probes.is_on
