@@ -47,6 +47,8 @@ def test_the_configuration_of_the_sidecar_is_valid(system):
 def test_the_configuration_of_the_node_is_valid_hcl(path):
     found = hcl2.loads(path.read_text())
     known = {"telemetry", "agent", "agent_prefix", "node", "node_prefix", "operator", "path", "job"}
+    if path.name == "policy-write-probe.hcl":
+        known = {"path", "key", "namespace"}
     assert set(found) - {"__comments__"} <= known
     assert found
 

@@ -155,6 +155,7 @@ def test_the_wheel_contains_the_files_of_the_demo_and_of_setup_and_the_licence(w
     for place in (
         "deploy/alertmanager/alertmanager.yml",
         *(f"deploy/examples/{each}/policy.hcl" for each in SERVER_SYSTEMS),
+        *(f"deploy/examples/{each}/policy-write-probe.hcl" for each in SERVER_SYSTEMS),
     ):
         assert inside[f"raft_exporter/{place}"] == (ROOT / place).read_bytes()
     information = f"raft_exporter-{__version__}.dist-info"

@@ -15,14 +15,22 @@ from raft_exporter.cli.host_setup.changes import changes_for, delete_old_version
 from raft_exporter.cli.host_setup.contents import KINDS
 from raft_exporter.cli.host_setup.files import read_secret
 from raft_exporter.cli.host_setup.join_file import DEFAULT_JOIN_FILE, read_join_file
-from raft_exporter.cli.host_setup.next_steps import old_token, other_hosts, run_doctor, scrape_job, warn
+from raft_exporter.cli.host_setup.next_steps import (
+    old_token,
+    other_hosts,
+    run_doctor,
+    scrape_job,
+    warn,
+    write_probe_elsewhere,
+)
 from raft_exporter.cli.host_setup.plan import plan_host, units_without_server
 from raft_exporter.cli.host_setup.processes import LocalServer, local_servers
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan
 from raft_exporter.cli.host_setup.systemd_version import systemd_warnings
 from raft_exporter.cli.host_setup.systems import POLICY, SERVER_SYSTEMS
+from raft_exporter.cli.host_setup.write_probe import explanation
 from raft_exporter.cli.output import show
-from raft_exporter.config.schema import MAX_RESTART_TIME
+from raft_exporter.config.schema import MAX_RESTART_TIME, NO_WRITE_PROBE
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import Unit
 
@@ -39,6 +47,12 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     "--restart-time",
     type=Duration(minimum=0, maximum=MAX_RESTART_TIME),
     help="How long a server may be away without a notification. Default: that of the join file, or 5m.",
+)
+@click.option(
+    "--write-probe",
+    is_flag=True,
+    help="Measure whether writes work, with a write that changes no data. Adds one permission to the policy, "
+    "and one key to the configuration. An existing sidecar gets them too. The join file passes it on.",
 )
 @click.option(
     "--join", type=_FILE, help="On the other hosts: the join file of the first one. - is standard input."
@@ -64,12 +78,13 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     help="Replace the token with a new one, or the TLS files with your shell's. With --join, take these, or "
     "the secrets, from that file. Repeatable.",
 )
-@click.option("--yes", is_flag=True, help="Create the policy and the token without asking.")
+@click.option("--yes", is_flag=True, help="Create or change the policy and the token without asking.")
 @click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")
 def setup(
     *,
     cluster: str | None,
     restart_time: float | None,
+    write_probe: bool,
     join: Path | None,
     export: Path | None,
     system: str | None,
@@ -81,8 +96,8 @@ def setup(
     """Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.
 
     Run it as root. On the first host, the system's own command must work with an administrator's token. It
-    asks before it creates a read-only policy and a token. A second run keeps existing files, unless you add
-    --replace.
+    asks before it creates a policy and a token. They are read-only, unless you add --write-probe. A second
+    run keeps existing files, unless you add --replace or --write-probe.
     """
     if join and cluster:
         raise click.UsageError("expected --cluster or --join: the join file has the name")
@@ -93,7 +108,9 @@ def setup(
     if os.geteuid() != 0:
         raise SetupError("setup needs root: use sudo -E, which keeps your variables")
     token = read_secret(token_file) if token_file else None
-    options = SetupOptions(cluster, token, read_join_file(join) if join else {}, replace, restart_time)
+    options = SetupOptions(
+        cluster, token, read_join_file(join) if join else {}, replace, restart_time, write_probe
+    )
     servers = local_servers()
     plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
     replaced = {*replace, *(kind for plan in plans for kind in plan.replaced_kinds)}
@@ -102,17 +119,17 @@ def setup(
     changes = changes_for(plans, export)
     show(*(f"Found {plan.system.title} at {plan.api.url}, for the cluster {plan.cluster}." for plan in plans))
     warn(*systemd_warnings(), *(text for plan in plans for text in _warnings(plan)))
-    show("Changes:" if changes else "Nothing to change.")
+    show(*explanation(plans), "Changes:" if changes else "Nothing to change.")
     for change in changes:
         show(f"- {change.text}", *(f"    {line}" for line in change.details))
     if dry_run:
         show("This was a dry run. Nothing has changed.")
         return
-    if not yes and any(plan.administrator for plan in plans):
+    if not yes and any(plan.administrator or plan.policy_editor for plan in plans):
         _confirm()
     for change in changes:
         change.make()
-    _finish(plans, join, export, replaced)
+    _finish(plans, join, export, replaced, system)
 
 
 def _chosen(
@@ -122,7 +139,8 @@ def _chosen(
     running = [server.system.name for server in servers if system in {None, server.system.name}]
     if not running:
         wanted = SERVER_SYSTEMS[system].title if system else "Vault, OpenBao, Consul or Nomad"
-        raise SetupError(f"found no running {wanted} server with Raft storage on this host")
+        limit = f", and {NO_WRITE_PROBE}" if options.write_probe and not system else ""
+        raise SetupError(f"found no running {wanted} server with Raft storage on this host{limit}")
     chosen = [name for name in running if name in options.joined or not is_joining]
     if not chosen:
         raise SetupError(f"the join file is not for {' or '.join(running)}, which this host runs")
@@ -168,9 +186,14 @@ def _confirm() -> None:
 
 
 def _finish(
-    plans: Sequence[SidecarPlan], join: Path | None, export: Path | None, replaced: Collection[str]
+    plans: Sequence[SidecarPlan],
+    join: Path | None,
+    export: Path | None,
+    replaced: Collection[str],
+    system: str | None,
 ) -> None:
     show("")
+    adds_probe = any(plan.turns_on_write_probe for plan in plans)
     works = [run_doctor(plan) for plan in plans]
     for plan in plans:
         if sum(plan.members.values()) == 1:
@@ -180,10 +203,12 @@ def _finish(
             )
     if export:
         show("", *other_hosts(plans, export, replaced))
+    elif adds_probe and join is None:
+        show("", *write_probe_elsewhere(plans, system))
     for plan in compress(plans, works):
         show(*old_token(plan))
         delete_old_versions(plan)
-    if join is None and not replaced:
+    if join is None and not replaced and (not adds_probe or any(plan.config_text for plan in plans)):
         show("", *scrape_job(plans))
     elif join and join.is_file():
         show(f"{join} is a secret. Delete it now.")

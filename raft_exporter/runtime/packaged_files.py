@@ -59,6 +59,11 @@ def policy_text(system: str) -> str:
     return _text(f"deploy/examples/{system}", "policy.hcl")
 
 
+def write_probe_policy_text(system: str) -> str:
+    """Return the rule that the write probe needs in addition to :func:`policy_text`."""
+    return _text(f"deploy/examples/{system}", "policy-write-probe.hcl")
+
+
 def openbao_policy() -> str:
     """Return the policy for the demo."""
     return policy_text("openbao")

@@ -10,8 +10,9 @@ from typing import Final
 from raft_exporter.cli.host_setup import shell
 from raft_exporter.cli.host_setup.files import CERT, NODE_TOKEN, Content, new_version
 from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
-from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, own_paths
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token
 from raft_exporter.cli.host_setup.systems import POLICY
+from raft_exporter.cli.host_setup.write_probe import is_probe_refused, plan_permission
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.runtime.errors import SetupError
@@ -39,6 +40,8 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         raise other
     if certificate := plan.files.wanted.get(CERT):
         _check_certificate(plan, certificate)
+    if plan.write_probe:
+        plan_permission(plan, options)
 
 
 def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
@@ -46,7 +49,9 @@ def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
     if NODE_TOKEN not in files.paths or options.token:
         return False
     if NODE_TOKEN not in files.wanted:
-        return plan.unit.config.exists() or plan.system.needs_token(plan.api)
+        if plan.unit.config.exists() or plan.system.needs_token(plan.api):
+            return True
+        return plan.write_probe and is_probe_refused(plan)
     return "token" in options.replace and not _is_renewed(plan)
 
 
@@ -73,12 +78,6 @@ def _how_to_add_token(plan: SidecarPlan) -> str:
     if NODE_TOKEN in plan.files.paths:
         return "the join file has none. First add a token on the host that has exported it"
     return how_to_name_token(plan)
-
-
-def how_to_name_token(plan: SidecarPlan) -> str:
-    """Return the advice for a configuration without a token. ``setup`` changes no configuration."""
-    path = own_paths(plan.unit)[NODE_TOKEN]
-    return f"set node.api.token_file to {path} in {plan.unit.config}, and run setup again"
 
 
 def _how_to_fix_token(plan: SidecarPlan, token: Content, options: SetupOptions) -> str:

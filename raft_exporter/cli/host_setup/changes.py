@@ -27,18 +27,22 @@ from raft_exporter.cli.host_setup.files import (
     delete_file,
     new_version,
     old_version,
+    read_text,
     replace_together,
+    rewrite_file,
     write_file,
 )
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.cli.host_setup.shell import Administrator
+from raft_exporter.cli.host_setup.sidecar_config import WRITE_PROBE_LINE
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan, own_paths
 from raft_exporter.cli.host_setup.systems import POLICY
+from raft_exporter.cli.host_setup.write_probe import is_probe_refused
 from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.units import PLAIN, Unit
 
 _REPLICATED_WITHIN: Final = 15.0
-"""Seconds until each server knows a new token."""
+"""Seconds until each server knows a new token or rule."""
 _PAIR: Final = CERT, KEY
 _INSTALL: Final = "install the package, or follow the page Installation of the docs"
 
@@ -77,6 +81,11 @@ def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[Se
         if plan.config_text:
             write = partial(write_file, plan.unit.config, plan.config_text, user.group)
             changes.append(SetupChange(f"write {plan.unit.config}", write, plan.config_text.splitlines()[1:]))
+        elif plan.edited_config:
+            edit = partial(_edit_config, plan, user.group)
+            changes.append(
+                SetupChange(f"in {plan.unit.config}, set below node.api", edit, [WRITE_PROBE_LINE])
+            )
     return changes + [change for plan in plans for change in _service(plan)]
 
 
@@ -84,11 +93,21 @@ def delete_old_versions(plan: SidecarPlan) -> None:
     """Finish a replacement, after the sidecar has worked with the new files."""
     for name in plan.files.replaced:
         delete_file(old_version(plan.files.paths[name]))
+    delete_file(old_version(plan.unit.config))
+
+
+def _edit_config(plan: SidecarPlan, group: int) -> None:
+    """Add the key. The old version shows a later run that the sidecar may still need its restart."""
+    path = plan.unit.config
+    write_file(old_version(path), read_text(path), group)
+    rewrite_file(path, plan.edited_config)
 
 
 def _files(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
     files = plan.files
     changing = {*files.missing, *files.replaced}
+    if plan.policy_editor:
+        yield _probe_rule(plan, plan.policy_editor)
     if plan.administrator:
         changing.add(NODE_TOKEN)
         yield _token(plan, plan.administrator, user.group)
@@ -130,7 +149,8 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
     system, path = plan.system, new_version(plan.files.paths[NODE_TOKEN])
 
     def create() -> None:
-        token = plan.files.wanted[NODE_TOKEN] = Content(f"{administrator.create_token()}\n", str(path))
+        secret = administrator.create_token(write_probe=plan.write_probe)
+        token = plan.files.wanted[NODE_TOKEN] = Content(f"{secret}\n", str(path))
         write_file(path, token.text, group)
         _await_token(plan)
 
@@ -138,12 +158,24 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
     what = (
         f"the policy {POLICY} and a token with it" if is_new else f"a token with the existing policy {POLICY}"
     )
-    rules = [
-        line
-        for line in (administrator.policy or system.policy).splitlines()
-        if not re.match(r"\s*(#|$)", line)
-    ]
+    rules = _without_comments(administrator.rules(write_probe=plan.write_probe) or system.policy)
     return SetupChange(f"in {system.title} at {administrator.api.url}, create {what}", create, rules)
+
+
+def _probe_rule(plan: SidecarPlan, administrator: Administrator) -> SetupChange:
+    def add() -> None:
+        administrator.add_probe_rule()
+        # A sidecar waits for minutes after a refused probe, so its server must know the rule first.
+        deadline = time.monotonic() + _REPLICATED_WITHIN
+        while not plan.administrator and is_probe_refused(plan) and time.monotonic() < deadline:
+            time.sleep(0.5)
+
+    text = f"in {plan.system.title} at {administrator.api.url}, add this rule to the policy {POLICY}"
+    return SetupChange(text, add, _without_comments(plan.system.probe_rule))
+
+
+def _without_comments(rules: str) -> list[str]:
+    return [line for line in rules.splitlines() if not re.match(r"\s*(#|$)", line)]
 
 
 def _await_token(plan: SidecarPlan) -> None:
@@ -187,7 +219,13 @@ def _service(plan: SidecarPlan) -> Iterator[SetupChange]:
         yield SetupChange(f"enable the unit {unit.name}", partial(_require, "enable", unit))
     if not _systemctl("is-active", unit):
         yield SetupChange(f"start the unit {unit.name}", partial(_require, "start", unit))
-    elif plan.config_text or plan.files.missing or plan.replaced_kinds or plan.administrator:
+    elif (
+        plan.config_text
+        or plan.files.missing
+        or plan.replaced_kinds
+        or plan.administrator
+        or plan.turns_on_write_probe
+    ):
         yield SetupChange(f"restart the unit {unit.name}", partial(_require, "restart", unit))
 
 

@@ -92,12 +92,25 @@ def read_text(path: Path) -> str:
 def write_file(path: Path, text: str, group: int | None = None) -> None:
     """Write a file completely or not at all. Only its owner and ``group`` can read it."""
     with _replacing(path, group) as new:
-        with new.open("w", encoding="utf-8") as file:
-            file.write(text)
-            file.flush()
-            os.fsync(file.fileno())
+        _write_through(new, text)
         os.chown(new, -1, -1 if group is None else group)
         new.chmod(0o600 if group is None else 0o640)
+
+
+def rewrite_file(path: Path, text: str) -> None:
+    """Replace the text of a file completely or not at all. Its owner, group and mode stay."""
+    with _replacing(path, None) as new:
+        _write_through(new, text)
+        old = path.stat()
+        os.chown(new, old.st_uid, old.st_gid)
+        shutil.copymode(path, new)
+
+
+def _write_through(path: Path, text: str) -> None:
+    with path.open("w", encoding="utf-8") as file:
+        file.write(text)
+        file.flush()
+        os.fsync(file.fileno())
 
 
 def replace_together(old: Mapping[Path, str], new: Mapping[Path, str], group: int) -> None:

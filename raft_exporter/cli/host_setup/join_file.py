@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import Annotated, Final
 
 import msgspec
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from raft_exporter.cli.host_setup.files import FILE_NAMES, OWN_SECRETS, read_text
 from raft_exporter.cluster.roster import MAX_VOTERS
@@ -29,6 +29,8 @@ class SharedSettings:
     restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
     """Seconds. Versions before 0.7.0 write neither this nor the following field."""
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
+    write_probe: bool | UnsetType = UNSET
+    """Only in the file of a sidecar with the write probe. Versions before 0.8.0 ignore it."""
 
 
 class _JoinFile(Struct):

@@ -41,7 +41,8 @@ def run_doctor(plan: SidecarPlan) -> bool:
     rejecting = [member for member, each in sidecars.items() if each.hint in _OTHER_SECRET]
     absent = [member for member, each in sidecars.items() if each.ok is False and member not in rejecting]
     if own:
-        show(f"{name} runs, but fix this. Then run {'setup again' if plan.files.replaced else doctor}:")
+        is_unfinished = plan.files.replaced or plan.turns_on_write_probe
+        show(f"{name} runs, but fix this. Then run {'setup again' if is_unfinished else doctor}:")
         Terminal().print(checks_table(own))
         return False
     if rejecting and not any(each.ok for each in sidecars.values()):
@@ -97,12 +98,21 @@ def old_token(plan: SidecarPlan) -> Iterator[str]:
 
 def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collection[str]) -> Iterator[str]:
     """Yield the lines about the join file. ``replace`` has the kinds of files that have changed."""
-    hosts = sorted({host for plan in plans for host in plan.hosts if not is_this_host(host)})
-    named = f" ({', '.join(hosts)})" if hosts else ""
     options = "".join(f" --replace {kind}" for kind in sorted(replace))
-    yield f"Copy {join_file.absolute()} to the other servers{named}, and run there:"
+    yield f"Copy {join_file.absolute()} to {_other_servers(plans)}, and run there:"
     yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}{options}"
     yield "That file is a secret. Afterwards, delete it on all hosts."
+
+
+def write_probe_elsewhere(plans: Sequence[SidecarPlan], system: str | None) -> Iterator[str]:
+    """Yield the lines about the write probe on the other hosts. ``system`` is the value of ``--system``."""
+    yield f"If {_other_servers(plans)} lack the write probe, run this there, without a token:"
+    yield f"  raft-exporter setup --write-probe{f' --system {system}' if system else ''}"
+
+
+def _other_servers(plans: Sequence[SidecarPlan]) -> str:
+    hosts = sorted({host for plan in plans for host in plan.hosts if not is_this_host(host)})
+    return f"the other servers ({', '.join(hosts)})" if hosts else "the other servers"
 
 
 def scrape_job(plans: Sequence[SidecarPlan]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Decides what the sidecar of a local server needs. It only reads: on the host, and in the cluster."""
+"""Decides what the sidecar of a local server needs. It changes nothing on the host or in the cluster."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 from raft_exporter import config as configuration
 from raft_exporter.cli.host_setup import shell
-from raft_exporter.cli.host_setup.access import check_access, how_to_name_token
+from raft_exporter.cli.host_setup.access import check_access
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.contents import KINDS, SidecarFiles, choose, kind_of
 from raft_exporter.cli.host_setup.files import (
@@ -29,8 +29,9 @@ from raft_exporter.cli.host_setup.listener import find_listener, with_tls
 from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
 from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import RESTART_TIME, configuration_text
-from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, own_paths
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
+from raft_exporter.cli.host_setup.write_probe import check_versions, edited_config
 from raft_exporter.cli.host_sidecars import USUAL_PORTS, port_of
 from raft_exporter.config import Config
 from raft_exporter.config.durations import format_duration
@@ -65,6 +66,7 @@ def plan_host(
         plan.warnings += _differences(plan.files)
         taken.add(plan.port)
         plans.append(plan)
+    check_versions(plans, options)
     return plans
 
 
@@ -100,7 +102,7 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
 
 
 def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
-    """Return the plan for a sidecar that has a configuration. Only its files can change."""
+    """Return the plan for a sidecar that has a configuration. That can only get the write probe's key."""
     api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
@@ -126,7 +128,10 @@ def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOp
     )
     if options.token and NODE_TOKEN not in paths:
         raise SetupError(f"the sidecar would not read --token-file: {how_to_name_token(plan)}")
+    plan.write_probe = api.write_probe or options.wants_write_probe(system.name)
     check_access(plan, options)
+    if plan.write_probe and not api.write_probe:
+        plan.edited_config = edited_config(plan)
     plan.warnings += _without_effect(plan, config, options)
     return plan
 
@@ -219,6 +224,7 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
     paths = {name: path for name, path in paths.items() if name not in TLS_FILES or name in listener.files}
     files = choose(paths, given, options.replace)
     plan = SidecarPlan(system, unit, cluster, _port(joined, taken), listener.api, files)
+    plan.write_probe = options.wants_write_probe(system.name)
     check_access(plan, options)
     api = plan.administrator.api if plan.administrator else plan.with_token
     restart_time = options.restart_time_of(system.name)
@@ -233,6 +239,7 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
         folder=unit.instance,
         restart_time=RESTART_TIME if restart_time is None else restart_time,
         expected_voters=joined.expected_voters if joined else None,
+        write_probe=plan.write_probe,
     )
     plan.settings = configuration.parse(plan.config_text, f"the new {unit.config.name}").cluster
     return plan

@@ -29,11 +29,33 @@ class Administrator(NamedTuple):
         """Whether the cluster has a policy with our name, and other rules."""
         return self.policy is not None and not self.system.is_our_policy(self.policy)
 
-    def create_token(self) -> str:
+    @property
+    def can_add_probe_rule(self) -> bool:
+        """Whether the cluster has our policy without the rule for the write probe."""
+        return self.policy is not None and self.system.is_read_only_policy(self.policy)
+
+    def rules(self, *, write_probe: bool) -> str:
+        """Return the rules that the policy will have. Only a new policy or our read-only one gets a rule."""
+        rules = self.system.policy if self.policy is None else self.policy
+        if write_probe and self.system.is_read_only_policy(rules):
+            return f"{rules.rstrip()}\n{self.system.probe_rule}"
+        return rules
+
+    def add_probe_rule(self) -> None:
+        """Add the rule for the write probe to the existing policy. SetupError if that fails."""
+        try:
+            self.system.update_policy(self.api, self.rules(write_probe=True))
+        except SetupError as error:
+            hint = "Use a token that may write policies" if error.is_refusal else "Fix that"
+            raise SetupError(
+                f"can't change the policy {POLICY}: {error}. {hint}, and run setup again"
+            ) from error
+
+    def create_token(self, *, write_probe: bool) -> str:
         """Create the policy unless it exists, and return a new token. SetupError if that fails."""
         try:
             if self.policy is None:
-                self.system.create_policy(self.api)
+                self.system.create_policy(self.api, self.rules(write_probe=write_probe))
             return self.system.create_token(self.api, has_own_policy=not self.keeps_other_policy)
         except SetupError as error:
             hint = "Use a token that may write policies and create tokens" if error.is_refusal else "Fix that"
@@ -42,15 +64,20 @@ class Administrator(NamedTuple):
             ) from error
 
 
-def administrator(system: ServerSystem, identity: list[str]) -> Administrator:
-    """Connect as the system's own command does. The token is sent only to the cluster with this identity."""
+def administrator(system: ServerSystem, identity: list[str], *, for_token: bool = True) -> Administrator:
+    """Connect as the system's own command does. The token is sent only to the cluster with this identity.
+
+    ``for_token`` selects the purpose that an error names: a new token, or the rule for the write probe.
+    """
     names, token = system.variables[0], _token(system)
+    purpose = f"to create the token for {system.title}"
+    alternative = "use --token-file, or --join"
+    if not for_token:
+        purpose = f"to allow the write probe in {system.title}"
+        alternative = f"give the sidecar's token the permission {system.probe_permission}"
     if token is None:
-        raise SetupError(
-            f"to create the token for {system.title}, set {names.token} (sudo needs -E). "
-            "Or use --token-file, or --join"
-        )
-    api = _connection(system, identity)
+        raise SetupError(f"{purpose}, set {names.token} (sudo needs -E). Or {alternative}")
+    api = _connection(system, identity, purpose)
     api = api._replace(token_header=system.token_header, token=token.token)
     try:
         return Administrator(system, api, system.existing_policy(api))
@@ -67,7 +94,7 @@ def address_variables(system: ServerSystem) -> Variables:
     return next((each for each in system.variables if os.environ.get(each.address)), system.variables[0])
 
 
-def _connection(system: ServerSystem, identity: list[str]) -> ServerConnection:
+def _connection(system: ServerSystem, identity: list[str], purpose: str) -> ServerConnection:
     names = address_variables(system)
     url = names.url_or(system.default_address)
     if url is None:
@@ -79,7 +106,7 @@ def _connection(system: ServerSystem, identity: list[str]) -> ServerConnection:
     except SetupError as error:
         if os.environ.get(names.address):
             raise
-        raise SetupError(f"to create the token for {system.title}, set {names.address}: {error}") from error
+        raise SetupError(f"{purpose}, set {names.address}: {error}") from error
     if not is_ours:
         raise SetupError(
             f"{names.address} leads to another cluster than that of the server on this host: {url}"

@@ -5,17 +5,26 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Collection
+from contextlib import suppress
 from pathlib import Path, PurePath
-from typing import Final
+from typing import Any, Final
 
+import yaml
+from msgspec.structs import replace
+
+from raft_exporter import config as configuration
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN, SECRET, WEB_TOKEN
 from raft_exporter.cli.host_sidecars import USUAL_PORTS
 from raft_exporter.config.durations import format_duration
+from raft_exporter.runtime.errors import ConfigError
 
 RESTART_TIME: Final = 300.0
 """Seconds, unless an option or the join file has another time."""
 _PLAIN: Final = re.compile(r"(/|https?://|[a-z]+[-./])[\w./:-]*\w", re.ASCII)
 """Texts that YAML does not read as a number, a boolean or a structure."""
+WRITE_PROBE_LINE: Final = "write_probe: true # a write that changes no data, about every 5 s"
+_READ_ONLY: Final = re.compile(rf"(?m)(?<={re.escape(NODE_TOKEN)}) # read-only(?=\r?$)")
+"""Our comment on the token, which is wrong with the write probe."""
 
 
 def configuration_text(
@@ -30,6 +39,7 @@ def configuration_text(
     folder: str = "",
     restart_time: float = RESTART_TIME,
     expected_voters: int | None = None,
+    write_probe: bool = False,
 ) -> str:
     """Return the YAML. ``files`` are the names of the token and TLS files, in ``folder`` beside it."""
 
@@ -53,7 +63,8 @@ def configuration_text(
         *_key("  data_dir", data_dir, "to report a full disk"),
         "  api:",
         *_key("    url", url),
-        *_key("    token_file", file(NODE_TOKEN), "read-only"),
+        *([f"    {WRITE_PROBE_LINE}"] if write_probe else []),
+        *_key("    token_file", file(NODE_TOKEN), "" if write_probe else "read-only"),
         *(["    tls:", *tls] if tls else []),
         "web:",
         f'  listen: [":{port}"] # for Prometheus and the other sidecars',
@@ -65,6 +76,43 @@ def configuration_text(
         *_key("  path", str(database)),
     ]
     return "".join(f"{line}\n" for line in lines)
+
+
+def with_write_probe(text: str) -> str | None:
+    """Return a valid configuration with ``node.api.write_probe: true``, or None if its layout prevents that.
+
+    It edits the text, so that the user's comments and layout stay. Then it verifies that no other setting
+    has changed.
+    """
+    with suppress(KeyError, yaml.YAMLError, ConfigError):
+        old, edited = configuration.parse(text, ""), _READ_ONLY.sub("", _with_key(text))
+        wanted = replace(old, node=replace(old.node, api=replace(old.node.api, write_probe=True)))
+        if configuration.parse(edited, "") == wanted:
+            return edited
+    return None
+
+
+def _with_key(text: str) -> str:
+    """Return the text with the key set, or added after ``url``. KeyError without ``node.api.url``."""
+    api: Any = yaml.compose(text, yaml.SafeLoader)
+    for name in ("node", "api"):
+        _, api = _entries(api)[name]
+    entries = _entries(api)
+    if "write_probe" in entries:
+        _, value = entries["write_probe"]
+        return f"{text[: value.start_mark.index]}true{text[value.end_mark.index :]}"
+    key, value = entries["url"]
+    before, after = text[: value.end_mark.index], text[value.end_mark.index :]
+    if api.flow_style:
+        return f'{before}, "write_probe": true{after}' if key.style else f"{before}, write_probe: true{after}"
+    newline = "\r\n" if "\r\n" in text else "\n"
+    comment, _, rest = after.partition(newline)
+    return f"{before}{comment}{newline}{' ' * key.start_mark.column}{WRITE_PROBE_LINE}{newline}{rest}"
+
+
+def _entries(mapping: yaml.Node) -> dict[str, tuple[Any, Any]]:
+    """Return the YAML nodes of each key and its value."""
+    return {key.value: (key, value) for key, value in mapping.value}
 
 
 def yaml_text(text: str) -> str:

@@ -7,9 +7,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec import UNSET
+
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.contents import SidecarFiles, kind_of
-from raft_exporter.cli.host_setup.files import FILE_NAMES, NODE_TOKEN, OWN_SECRETS, Content
+from raft_exporter.cli.host_setup.files import FILE_NAMES, NODE_TOKEN, OWN_SECRETS, Content, old_version
 from raft_exporter.cli.host_setup.join_file import SharedSettings
 from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.systems import ServerSystem
@@ -27,6 +29,12 @@ class SetupOptions(NamedTuple):
     joined: Mapping[str, SharedSettings]
     replace: Collection[str] = ()
     restart_time: float | None = None
+    write_probe: bool = False
+
+    def wants_write_probe(self, system: str) -> bool:
+        """Return whether the option or the join file turns the write probe on."""
+        joined = self.joined.get(system)
+        return self.write_probe or (joined is not None and joined.write_probe is True)
 
     def restart_time_of(self, system: str) -> float | None:
         """Return the restart time of the option, or else that of the join file. None without both."""
@@ -54,6 +62,20 @@ class SidecarPlan:
     administrator: Administrator | None = None
     """Set if a token must be created."""
     warnings: list[str] = field(default_factory=list)
+    write_probe: bool = False
+    """Whether the sidecar will send the write probe."""
+    why_no_write_probe: str = ""
+    """Set if the write probe is wanted, and the server can't have it."""
+    policy_editor: Administrator | None = None
+    """Set if the existing policy must get the rule for the write probe."""
+    edited_config: str = ""
+    """The existing configuration with the key for the write probe. Empty if that file stays as it is."""
+
+    @property
+    def turns_on_write_probe(self) -> bool:
+        """Whether an existing sidecar gets the key or the permission, also in an unfinished run."""
+        is_unfinished = self.write_probe and old_version(self.unit.config).exists()
+        return not self.config_text and bool(self.edited_config or self.policy_editor or is_unfinished)
 
     @property
     def hosts(self) -> list[str]:
@@ -92,9 +114,16 @@ class SidecarPlan:
             files,
             self.settings.restart_time or 0.0,
             self.settings.expected_voters,
+            True if self.write_probe else UNSET,
         )
 
 
 def own_paths(unit: Unit) -> dict[str, Path]:
     """Return where ``setup`` puts each file. It changes no file at another path."""
     return {name: unit.config.parent / unit.instance / name for name in FILE_NAMES}
+
+
+def how_to_name_token(plan: SidecarPlan) -> str:
+    """Return the advice for a configuration without a token. ``setup`` does not add that key."""
+    path = own_paths(plan.unit)[NODE_TOKEN]
+    return f"set node.api.token_file to {path} in {plan.unit.config}, and run setup again"

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 from raft_exporter.cli.host_setup.connection import ServerConnection, field
 from raft_exporter.runtime.errors import SetupError
-from raft_exporter.runtime.packaged_files import policy_text
+from raft_exporter.runtime.packaged_files import policy_text, write_probe_policy_text
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.nomad import NomadAdapter
@@ -39,15 +39,36 @@ class ServerSystem(ABC):
     """Where its command connects without a variable."""
     revoke: str
     """The command that revokes a token, without the accessor."""
+    probe_permission: str
+    """The permission that the write probe needs, in words."""
+    probe_cost = ""
+    """A sentence about what the write probe costs on this system, besides its Raft entries."""
 
     @property
     def policy(self) -> str:
         """The read-only policy for the sidecar."""
         return policy_text(self.name)
 
-    def is_our_policy(self, rules: str) -> bool:
+    @property
+    def probe_rule(self) -> str:
+        """The rule that the write probe needs in addition to :attr:`policy`."""
+        return write_probe_policy_text(self.name)
+
+    def is_read_only_policy(self, rules: str) -> bool:
         """Return whether these rules differ from :attr:`policy` only in comments and layout."""
         return _bare(rules) == _bare(self.policy)
+
+    def is_our_policy(self, rules: str) -> bool:
+        """Return whether these rules are :attr:`policy`, with or without :attr:`probe_rule`."""
+        return self.is_read_only_policy(rules) or _bare(rules) == _bare(self.policy + self.probe_rule)
+
+    def has_policy(self, api: ServerConnection) -> bool:
+        """Return whether a token has the policy with our name."""
+        return POLICY in self._policies(api)
+
+    def why_no_write_probe(self, api: ServerConnection) -> str:
+        """Return why the write probe can't work on this server with any token. Empty if it can."""
+        return ""
 
     def other_policies(self, api: ServerConnection) -> list[str]:
         """Return the policies of a token that are not known to be read-only."""
@@ -98,12 +119,20 @@ class ServerSystem(ABC):
         """Return the rules of the policy in the cluster, or None."""
 
     @abstractmethod
-    def create_policy(self, api: ServerConnection) -> None:
+    def create_policy(self, api: ServerConnection, rules: str) -> None:
         """Write the policy."""
 
     @abstractmethod
+    def update_policy(self, api: ServerConnection, rules: str) -> None:
+        """Replace the rules of the existing policy. Its tokens and its other fields stay."""
+
+    @abstractmethod
+    def send_write_probe(self, api: ServerConnection) -> None:
+        """Send the request of the write probe once. It changes no data."""
+
+    @abstractmethod
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
-        """Return a new token for the sidecars. ``has_own_policy``: the cluster's policy is :attr:`policy`."""
+        """Return a new token for the sidecars. ``has_own_policy``: the cluster's policy is ours."""
 
 
 class _Vault(ServerSystem):
@@ -114,6 +143,8 @@ class _Vault(ServerSystem):
     variables: tuple[Variables, ...] = VaultAdapter.variables[:1]
     api_ports, other_ports = (8200,), (8201,)
     default_address, revoke = "https://127.0.0.1:8200", "vault token revoke -accessor"
+    probe_permission = "delete on the path cubbyhole/raft-exporter"
+    probe_cost = "The sidecars then write about twice as much to the audit log."
     _POLICY: Final = f"/v1/sys/policies/acl/{POLICY}"
 
     def identity(self, api: ServerConnection) -> list[str]:
@@ -154,8 +185,14 @@ class _Vault(ServerSystem):
     def existing_policy(self, api: ServerConnection) -> str | None:
         return _unless_missing(api, self._POLICY, "data", "policy")
 
-    def create_policy(self, api: ServerConnection) -> None:
-        api.call("PUT", self._POLICY, {"policy": self.policy})
+    def create_policy(self, api: ServerConnection, rules: str) -> None:
+        api.call("PUT", self._POLICY, {"policy": rules})
+
+    def update_policy(self, api: ServerConnection, rules: str) -> None:
+        self.create_policy(api, rules)
+
+    def send_write_probe(self, api: ServerConnection) -> None:
+        api.call("DELETE", "/v1/cubbyhole/raft-exporter")
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         # Another policy may rely on the default policy for the right to renew the token.
@@ -212,6 +249,7 @@ class _Consul(_Agent):
     variables = ConsulAdapter.variables
     api_ports, other_ports = (8500, 8501), (8300, 8301, 8302, 8502, 8503, 8600)
     default_address, revoke = "http://127.0.0.1:8500", "consul acl token delete -id"
+    probe_permission = "write on the key raft-exporter/probe"
     permissions = _AGENT_PERMISSIONS | {"operator:read": "/v1/operator/raft/configuration?stale=true"}
 
     def is_administrator(self, api: ServerConnection) -> bool:
@@ -235,8 +273,16 @@ class _Consul(_Agent):
             return None
         return str(field(api.call("GET", f"/v1/acl/policy/name/{POLICY}"), "Rules"))
 
-    def create_policy(self, api: ServerConnection) -> None:
-        api.call("PUT", "/v1/acl/policy", {"Name": POLICY, "Description": _DESCRIPTION, "Rules": self.policy})
+    def create_policy(self, api: ServerConnection, rules: str) -> None:
+        api.call("PUT", "/v1/acl/policy", {"Name": POLICY, "Description": _DESCRIPTION, "Rules": rules})
+
+    def update_policy(self, api: ServerConnection, rules: str) -> None:
+        old = api.call("GET", f"/v1/acl/policy/name/{POLICY}")
+        path = f"/v1/acl/policy/{field(old, 'ID')}"
+        api.call("PUT", path, _only(old, "Name", "Description", "Datacenters") | {"Rules": rules})
+
+    def send_write_probe(self, api: ServerConnection) -> None:
+        api.call("PUT", "/v1/kv/raft-exporter/probe?cas=1")
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         body = {"Description": _DESCRIPTION, "Policies": [{"Name": POLICY}]}
@@ -249,6 +295,7 @@ class _Nomad(_Agent):
     variables = NomadAdapter.variables
     api_ports, other_ports = (4646,), (4647, 4648)
     default_address, revoke = "http://127.0.0.1:4646", "nomad acl token delete"
+    probe_permission = "write on the variable raft-exporter/probe in the namespace default"
     permissions = _AGENT_PERMISSIONS
     _POLICY: Final = f"/v1/acl/policy/{POLICY}"
 
@@ -265,8 +312,27 @@ class _Nomad(_Agent):
     def existing_policy(self, api: ServerConnection) -> str | None:
         return _unless_missing(api, self._POLICY, "Rules")
 
-    def create_policy(self, api: ServerConnection) -> None:
-        api.call("POST", self._POLICY, {"Name": POLICY, "Description": _DESCRIPTION, "Rules": self.policy})
+    def create_policy(self, api: ServerConnection, rules: str) -> None:
+        api.call("POST", self._POLICY, {"Name": POLICY, "Description": _DESCRIPTION, "Rules": rules})
+
+    def update_policy(self, api: ServerConnection, rules: str) -> None:
+        old = api.call("GET", self._POLICY)
+        api.call("POST", self._POLICY, _only(old, "Name", "Description", "JobACL") | {"Rules": rules})
+
+    def why_no_write_probe(self, api: ServerConnection) -> str:
+        member = _object(_object(api.send("GET", "/v1/agent/self").body).get("member"))
+        version = re.match(r"(\d+)\.(\d+)\.\d+", str(_object(member.get("Tags")).get("build")))
+        if version and (int(version[1]), int(version[2])) < (1, 4):
+            return (
+                f"the write probe needs the variables of Nomad 1.4 or later, and this server has {version[0]}"
+            )
+        return ""
+
+    def send_write_probe(self, api: ServerConnection) -> None:
+        path = "/v1/var/raft-exporter/probe?cas=1"
+        answer = api.send("PUT", path, {"Items": {"probe": "1"}})
+        if answer.status != 409:  # the condition has failed, as intended
+            api.accepted(path, answer)
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         body = {"Name": _DESCRIPTION, "Type": "client", "Policies": [POLICY]}
@@ -285,6 +351,10 @@ def _unix_time(value: object) -> float:
 
 def _object(value: object) -> dict[str, Any]:
     return value if isinstance(value, dict) else {}
+
+
+def _only(value: object, *keys: str) -> dict[str, Any]:
+    return {key: each for key, each in _object(value).items() if key in keys}
 
 
 def _names(links: Any) -> list[str]:

@@ -1,0 +1,116 @@
+"""Decides what the write probe needs: the rule in the policy, and the key in an existing configuration."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from raft_exporter.cli.host_setup import shell
+from raft_exporter.cli.host_setup.files import NODE_TOKEN
+from raft_exporter.cli.host_setup.sidecar_config import with_write_probe
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token
+from raft_exporter.cli.host_setup.systems import POLICY
+from raft_exporter.runtime.errors import SetupError, system_reason
+
+
+def probe_error(plan: SidecarPlan) -> SetupError | None:
+    """Send one write probe with the sidecar's token, and return its error.
+
+    The token can't read its own policy. So only this request shows whether it has the permission.
+    """
+    try:
+        plan.system.send_write_probe(plan.with_token)
+    except SetupError as error:
+        return error
+    return None
+
+
+def is_probe_refused(plan: SidecarPlan) -> bool:
+    """Return whether the server refuses a write probe with the sidecar's token."""
+    error = probe_error(plan)
+    return error is not None and error.is_refusal
+
+
+def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
+    """Decide how a sidecar with the write probe gets its permission. SetupError if it can't get it."""
+    system, administrator = plan.system, plan.administrator
+    plan.why_no_write_probe = system.why_no_write_probe(
+        administrator.api if administrator else plan.with_token
+    )
+    if plan.why_no_write_probe:
+        plan.write_probe = False
+    elif administrator is None:
+        if options.wants_write_probe(system.name) or options.token:
+            _check_token(plan, options)
+    elif administrator.can_add_probe_rule:
+        # Also without the option: the old token may have had the permission from another policy.
+        plan.policy_editor = administrator
+    elif administrator.keeps_other_policy:
+        plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
+
+
+def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
+    """Test a token that this run does not create. If it lacks the permission, plan to change its policy."""
+    system, token, error = plan.system, plan.files.wanted.get(NODE_TOKEN), probe_error(plan)
+    if error is None:
+        return
+    if not error.is_refusal:
+        plan.warnings.append(f"can't test whether the sidecar has {_permission(plan)}: {error}")
+        return
+    if system.name in options.joined:  # a new host needs its sidecar even if the probe can't work yet
+        plan.warnings.append(
+            f"{system.title} refuses the write probe, which needs {_permission(plan)}. On a host with an "
+            "administrator's token, run raft-exporter setup --write-probe"
+        )
+        return
+    if token is None:
+        raise SetupError(f"{system.title} requires a token for the write probe: {how_to_name_token(plan)}")
+    needs = f"for the write probe, the token in {token.origin} needs {_permission(plan)}"
+    if options.token or not system.has_policy(plan.with_token):
+        raise SetupError(f"{needs}: add it, and run setup again")
+    administrator = shell.administrator(system, plan.identity, for_token=False)
+    if administrator.policy is None or administrator.keeps_other_policy:
+        raise SetupError(f"{needs}. The policy {POLICY} differs from ours: add it there, and run setup again")
+    if not administrator.can_add_probe_rule:
+        raise SetupError(f"{needs}. The policy {POLICY} has it: check whether another policy denies it")
+    plan.policy_editor = administrator
+
+
+def _permission(plan: SidecarPlan) -> str:
+    file = f"examples/{plan.system.name}/policy-write-probe.hcl"
+    return f"the permission {plan.system.probe_permission} ({file})"
+
+
+def edited_config(plan: SidecarPlan) -> str:
+    """Return the existing configuration with the key. SetupError if the user must add it."""
+    path = plan.unit.config
+    advice = "set node.api.write_probe to true there, and restart the sidecar. Then run setup again"
+    if path.is_symlink():
+        raise SetupError(f"{path} is a link, so setup does not change it: {advice}")
+    try:
+        text = with_write_probe(path.read_bytes().decode())
+    except OSError as error:
+        raise SetupError(f"{path}: {system_reason(error)}") from error
+    except UnicodeError:
+        text = None
+    if text is None:
+        raise SetupError(f"can't add a key to {path}: {advice}")
+    return text
+
+
+def check_versions(plans: Sequence[SidecarPlan], options: SetupOptions) -> None:
+    """Warn of each server that is too old for the probe. SetupError if ``--write-probe`` has no effect."""
+    if options.write_probe and all(plan.why_no_write_probe for plan in plans):
+        raise SetupError(f"{plans[0].why_no_write_probe}: run setup without --write-probe")
+    for plan in plans:
+        if plan.why_no_write_probe:
+            plan.warnings.append(f"{plan.unit.name} runs without the probe: {plan.why_no_write_probe}")
+
+
+def explanation(plans: Sequence[SidecarPlan]) -> Iterator[str]:
+    """Yield what the write probe does and costs, for each sidecar that gets it in this run."""
+    for plan in plans:
+        if plan.turns_on_write_probe or (plan.write_probe and plan.config_text):
+            yield (
+                f"With the write probe, each sidecar sends a write to {plan.system.title} about every 5 s. "
+                f"It adds one Raft entry, and stores nothing. {plan.system.probe_cost}"
+            ).rstrip()

@@ -1,0 +1,275 @@
+"""What ``setup`` decides about the write probe. The server is a fake Nomad with one policy."""
+
+import json
+
+import pytest
+import yaml
+from click.testing import CliRunner
+
+from raft_exporter.cli import main
+from raft_exporter.cli.host_setup import changes, plan
+from raft_exporter.cli.host_setup.connection import ServerAnswer, ServerConnection
+from raft_exporter.cli.host_setup.files import Content, old_version
+from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
+from raft_exporter.cli.host_setup.processes import LocalServer
+from raft_exporter.cli.host_setup.sidecar_config import configuration_text, with_write_probe
+from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions
+from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
+from raft_exporter.cli.host_setup.write_probe import check_versions, explanation
+from raft_exporter.runtime import units
+from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.units import PLAIN
+
+NOMAD = SERVER_SYSTEMS["nomad"]
+WITH_RULE = NOMAD.policy + NOMAD.probe_rule
+OTHER_RULES = 'agent { policy = "read" }'
+NEEDS = "needs the permission write on the variable raft-exporter/probe in the namespace default"
+
+
+def config_text(**options):
+    return configuration_text(
+        cluster="prod",
+        url="http://127.0.0.1:4646",
+        server_name=None,
+        data_dir="",
+        port=19641,
+        database="/var/lib/raft-exporter/raft-exporter.db",
+        files=["node.token"],
+        **options,
+    )
+
+
+class Nomad:
+    def __init__(self):
+        self.rules, self.policies, self.version = NOMAD.policy, ["raft-exporter"], "1.10.0"
+        self.probe_status, self.writes = None, []
+
+    def send(self, method, path, body=None):
+        if method != "GET":
+            self.writes.append(path)
+        if path.startswith("/v1/var/"):
+            return ServerAnswer(self.probe_status or (409 if "variables" in self.rules else 403), "")
+        if path == "/v1/acl/policy/raft-exporter":
+            self.rules = body["Rules"] if body else self.rules
+            return ServerAnswer(404 if self.rules is None else 200, {"Rules": self.rules})
+        answers = {
+            "/v1/status/peers": ["127.0.0.1:4647"],
+            "/v1/agent/self": {"member": {"Tags": {"build": self.version}}},
+            "/v1/agent/members": {"Members": []},
+            "/v1/acl/token/self": {"Policies": self.policies},
+            "/v1/acl/token": {"SecretID": "new"},
+        }
+        return ServerAnswer(200, answers[path])
+
+
+@pytest.fixture
+def nomad(tmp_path, monkeypatch):
+    """The host has a running sidecar without the write probe, and an administrator's token."""
+    server = Nomad()
+    monkeypatch.setattr(ServerConnection, "send", lambda _, *request: server.send(*request))
+    monkeypatch.setattr(units, "ROOT", tmp_path)
+    monkeypatch.setattr("os.environ", {"NOMAD_TOKEN": "administrator"})
+    monkeypatch.setattr(changes, "_systemctl", lambda *_: True)
+    monkeypatch.setattr(
+        changes, "_user", lambda: changes._User(tmp_path.stat().st_uid, tmp_path.stat().st_gid)
+    )
+    PLAIN.config.parent.mkdir(parents=True)
+    PLAIN.config.write_text(config_text())
+    for name in ("node.token", "web.token", "sidecars.secret"):
+        PLAIN.config.with_name(name).write_text(f"{name}\n")
+    return server
+
+
+def planned(token=None, joined=None, **options):
+    server = LocalServer(NOMAD, (("127.0.0.1", 4646),), "")
+    (found,) = plan.plan_host([server], ["nomad"], SetupOptions(None, token, joined or {}, **options))
+    return found
+
+
+def run(**options):
+    """Make the changes, and return their texts."""
+    found = planned(**options)
+    made = changes.changes_for([found], None)
+    for change in made:
+        change.make()
+    changes.delete_old_versions(found)
+    return [change.text for change in made]
+
+
+def has_key():
+    return yaml.safe_load(PLAIN.config.read_text())["node"]["api"].get("write_probe", False)
+
+
+def test_without_the_option_nothing_is_written_and_no_file_has_the_key(nomad):
+    assert (run(), nomad.writes) == ([], [])
+    assert "write_probe" not in PLAIN.config.read_text() + join_text({"nomad": planned().shared()})
+
+
+def test_the_option_adds_the_rule_then_the_key_and_then_restarts_the_sidecar(nomad):
+    PLAIN.config.chmod(0o604)
+    assert "one Raft entry" in next(explanation([planned(write_probe=True)]))
+    rule, key, restart = run(write_probe=True)
+    assert ("add this rule" in rule, "node.api" in key, restart.startswith("restart")) == (True, True, True)
+    assert (nomad.rules, PLAIN.config.read_text()) == (WITH_RULE, config_text(write_probe=True))
+    assert PLAIN.config.stat().st_mode & 0o777 == 0o604
+    assert "/v1/acl/token" not in nomad.writes
+    assert run(write_probe=True) == []
+
+
+def test_a_token_that_has_the_permission_needs_no_administrator(nomad, monkeypatch):
+    monkeypatch.delenv("NOMAD_TOKEN")
+    with pytest.raises(SetupError, match="to allow the write probe in Nomad, set NOMAD_TOKEN"):
+        planned(write_probe=True)
+    nomad.rules = WITH_RULE
+    run(write_probe=True)
+    assert has_key()
+
+
+def test_a_run_that_ends_before_the_restart_is_finished_by_the_next_one(nomad):
+    *before_restart, _ = changes.changes_for([planned(write_probe=True)], None)
+    for change in before_restart:
+        change.make()
+    assert run(write_probe=True) == ["restart the unit raft-exporter"]
+    assert not old_version(PLAIN.config).exists()
+
+
+def test_a_missing_rule_is_added_again_and_the_sidecar_restarts(nomad):
+    PLAIN.config.write_text(config_text(write_probe=True))
+    assert run() == []
+    assert run(write_probe=True)[1:] == ["restart the unit raft-exporter"]
+    assert nomad.rules == WITH_RULE
+
+
+@pytest.mark.parametrize("rules", [None, NOMAD.policy, WITH_RULE], ids=["none", "read-only", "with the rule"])
+def test_a_new_token_keeps_the_permission_without_the_option(nomad, rules):
+    PLAIN.config.write_text(config_text(write_probe=True))
+    nomad.rules = rules
+    run(replace=["token"])
+    assert (nomad.rules, has_key()) == (WITH_RULE, True)
+
+
+@pytest.mark.parametrize("rules", [NOMAD.policy, WITH_RULE], ids=["read-only", "with the rule"])
+def test_a_new_token_without_the_probe_leaves_the_policy_as_it_is(nomad, rules):
+    nomad.rules = rules
+    run(replace=["token"])
+    assert (nomad.writes, has_key()) == (["/v1/acl/token"], False)
+
+
+@pytest.mark.parametrize("system", SERVER_SYSTEMS.values(), ids=list(SERVER_SYSTEMS))
+def test_both_policies_are_ours_and_only_one_is_read_only(system):
+    both = f"{system.policy}\n{system.probe_rule}"
+    assert [system.is_our_policy(each) for each in (system.policy, both, system.probe_rule)] == [
+        True,
+        True,
+        False,
+    ]
+    assert [system.is_read_only_policy(each) for each in (system.policy, both)] == [True, False]
+
+
+def test_a_policy_that_differs_stays_and_the_permission_is_named(nomad):
+    nomad.rules = OTHER_RULES
+    with pytest.raises(SetupError, match=f"{NEEDS}.*differs from ours"):
+        planned(write_probe=True)
+    assert NEEDS in planned(write_probe=True, replace=["token"]).warnings[0]
+    run(write_probe=True, replace=["token"])
+    assert nomad.rules == OTHER_RULES
+
+
+def test_our_policy_stays_if_the_token_has_a_different_one(nomad):
+    nomad.policies = ["monitoring"]
+    with pytest.raises(SetupError, match=f"node.token {NEEDS}"):
+        planned(write_probe=True)
+
+
+def test_a_rule_that_is_denied_elsewhere_is_not_added_twice(nomad):
+    nomad.rules, nomad.probe_status = WITH_RULE, 403
+    with pytest.raises(SetupError, match="another policy denies it"):
+        planned(write_probe=True)
+
+
+@pytest.mark.parametrize("is_on", [False, True], ids=["with the option", "with the key"])
+def test_a_ready_token_without_the_permission_is_refused(nomad, is_on):
+    PLAIN.config.write_text(config_text(write_probe=is_on))
+    with pytest.raises(SetupError, match=f"the token in mine {NEEDS}"):
+        planned(Content("ready\n", "mine"), replace=["token"], write_probe=not is_on)
+
+
+def test_a_sidecar_without_a_token_is_told_to_get_one(nomad):
+    PLAIN.config.write_text("node: {api: {url: 'http://127.0.0.1:4646'}}")
+    with pytest.raises(SetupError, match=r"requires a token for the write probe: set node\.api\.token_file"):
+        planned(write_probe=True)
+
+
+def test_blocked_writes_cause_only_a_warning(nomad):
+    nomad.probe_status = 500
+    found = planned(write_probe=True)
+    assert (found.policy_editor, bool(found.edited_config)) == (None, True)
+    assert "can't test whether" in found.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("rules", "warnings"), [(WITH_RULE, 0), (NOMAD.policy, 1)], ids=["allowed", "refused"]
+)
+def test_the_join_file_passes_the_probe_on_and_never_changes_the_policy(nomad, tmp_path, rules, warnings):
+    text = join_text({"nomad": planned(write_probe=True).shared()})
+    assert json.loads(text)["raft_exporter_join"]["nomad"]["write_probe"] is True
+    (tmp_path / "join").write_text(text)
+    nomad.rules, joined = rules, read_join_file(tmp_path / "join")
+    assert len(planned(joined=joined).warnings) == warnings
+    run(joined=joined)
+    assert (has_key(), nomad.rules) == (True, rules)
+
+
+def test_a_join_file_without_the_probe_does_not_turn_it_off(nomad):
+    joined = {"nomad": planned().shared()}
+    run(write_probe=True)
+    assert (run(joined=joined), has_key()) == ([], True)
+
+
+def test_nomad_without_variables_is_refused_unless_another_system_gets_the_probe(nomad):
+    new = planned(write_probe=True)
+    nomad.version = "1.3.14"
+    with pytest.raises(SetupError, match=r"Nomad 1\.4 or later.*1\.3\.14: run setup without --write-probe"):
+        planned(write_probe=True)
+    old = planned(joined={"nomad": new.shared()})
+    assert (old.write_probe, old.edited_config) == (False, "")
+    assert "runs without the probe" in old.warnings[0]
+    check_versions([old, new], SetupOptions(None, None, {}, write_probe=True))
+
+
+def test_a_host_with_another_program_is_told_where_the_probe_works(monkeypatch):
+    monkeypatch.setattr("os.geteuid", lambda: 0)
+    monkeypatch.setattr("raft_exporter.cli.setup.local_servers", list)
+    result = CliRunner().invoke(main, ["setup", "--write-probe"])
+    assert "the write probe works only with Vault" in f"{result.output}{result.exception}"
+
+
+def test_a_configuration_that_is_a_link_stays(nomad, tmp_path):
+    PLAIN.config.symlink_to(PLAIN.config.rename(tmp_path / "managed.yml"))
+    with pytest.raises(SetupError, match=r"is a link.*set node\.api\.write_probe to true"):
+        planned(write_probe=True)
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("node:\n api:\n  url: URL # mine\n# end\n", "node:\n api:\n  url: URL # mine\n  LINE\n# end\n"),
+        ("node:\n api:\n  url: URL", "node:\n api:\n  url: URL\n  LINE\n"),
+        ("node:\r\n api:\r\n  url: URL\r\n", "node:\r\n api:\r\n  url: URL\r\n  LINE\r\n"),
+        ("node: {api: {url: 'URL'}} # ü", "node: {api: {url: 'URL', write_probe: true}} # ü"),
+        ('{"node": {"api": {"url": "URL"}}}', '{"node": {"api": {"url": "URL", "write_probe": true}}}'),
+        ("node:\n api:\n  write_probe: false # a\n", "node:\n api:\n  write_probe: true # a\n"),
+        (
+            "node:\n api:\n  url: >-\n   URL\n  kind: nomad\n",
+            "node:\n api:\n  url: >-\n   URL\n  kind: nomad\n  LINE\n",
+        ),
+        ("node:\n api:\n  url: >-\n   URL\n  tls:\n   server_name: a\n", None),
+    ],
+    ids=["block", "no last newline", "CRLF", "flow", "JSON", "false", "folded", "unusual"],
+)
+def test_the_key_is_added_and_the_rest_of_the_text_stays(text, expected):
+    def real(each):
+        line = "write_probe: true # a write that changes no data, about every 5 s"
+        return each and each.replace("URL", "http://127.0.0.1:4646").replace("LINE", line)
+
+    assert with_write_probe(real(text)) == real(expected)
