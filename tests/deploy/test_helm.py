@@ -273,6 +273,16 @@ def test_the_sidecar_has_a_restart_time_and_no_hook(helm, service, parameters, v
     assert "lifecycle" not in sidecar
 
 
+@pytest.mark.lab
+@pytest.mark.parametrize("given", [{"config": "orders"}, {"args": ["--node", "http://127.0.0.1:8500"]}])
+@pytest.mark.parametrize(("switch", "values"), [(True, ["true"]), (False, []), ("false", ["false"])])
+def test_the_write_probe_has_a_switch(helm, service, given, switch, values):
+    pod = sidecar_pod(helm, service, writeProbe=switch, **given)
+    kubernetes_validate.validate(pod, OLDEST, strict=True)
+    variables = pod["spec"]["containers"][1]["env"]
+    assert [each["value"] for each in variables if each["name"] == "RAFT_EXPORTER_RUN_WRITE_PROBE"] == values
+
+
 def with_fake_exporter(command, folder, script, variables=()):
     """Run a command of the container with a shell script as raft-exporter, and return its output."""
     program = folder / "raft-exporter"

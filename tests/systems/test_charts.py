@@ -22,7 +22,8 @@ from tests.deploy.test_restart_loop import CONTAINER
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
 CA_VOLUME, RQLITE_CONFIG, POLICY = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]
-VALUES = [(system, name) for system in ("vault", "openbao", "consul") for name in ("values", "values-tls")]
+READ_ONLY = [(system, name) for system in ("vault", "openbao", "consul") for name in ("values", "values-tls")]
+VALUES = [*READ_ONLY, *((system, f"{name}-write-probe") for system, name in READ_ONLY)]
 
 
 def example(system, name):
@@ -108,6 +109,15 @@ def test_the_sidecar_has_the_restart_loop_and_the_restart_time_but_no_hook_and_n
     assert not [key for key in (*sidecar, *CONTAINER) if key.endswith("Probe") or key == "lifecycle"]
 
 
+@pytest.mark.parametrize(("system", "name"), READ_ONLY)
+def test_the_values_for_the_write_probe_add_only_its_variable(system, name):
+    values = example(system, f"{name}-write-probe")
+    (sidecar,) = values["server"]["extraContainers"]
+    sidecar["env"].remove({"name": "RAFT_EXPORTER_RUN_WRITE_PROBE", "value": "true"})
+    assert values == example(system, name)
+    assert "probe" not in yaml.safe_dump(values).lower()
+
+
 def test_a_missing_secret_does_not_keep_the_server_from_starting():
     volumes = yaml.safe_load(CA_VOLUME) + pod_of(example("rqlite", "sidecar-tls"))["volumes"]
     assert [each["secret"].get("optional") for each in volumes] == [True, True]
@@ -138,7 +148,7 @@ def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
 @pytest.mark.parametrize(("system", "name"), VALUES)
 @pytest.mark.part("charts")
 def test_each_server_pod_has_the_label_a_sidecar_and_its_volumes(system, name, tmp_path):
-    is_secure = name == "values-tls"
+    is_secure = name.startswith("values-tls")
     own = {"global": {"tls": {"enabled": is_secure}}}
     if system != "consul":
         volumes = yaml.safe_load(CA_VOLUME) if is_secure else None

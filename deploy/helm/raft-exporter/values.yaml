@@ -52,4 +52,6 @@ config:
   # The content of raft-exporter.yml. With the Secret that README.md describes, add:
   #   web: {token_file: /etc/raft-exporter/secrets/web-token}
   #   reports: {token_file: /etc/raft-exporter/secrets/reports-token}
+  # For the write probe (docs/operations.md, "Turn on the write probe"), add:
+  #   node: {api: {write_probe: true}}
   content: {}

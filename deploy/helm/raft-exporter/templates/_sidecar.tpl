@@ -6,6 +6,7 @@ The container of the sidecar, for the pod of a node. Parameters:
   secret        a Secret with the tokens, mounted at /etc/raft-exporter/secrets
   store         the name of a volume for the database, mounted at /var/lib/raft-exporter
   restartTime   how long a pod may be away without a notification; default: cluster.restart_time of the ConfigMap, or 5m
+  writeProbe    true turns on the write probe, for Vault, OpenBao, Consul and Nomad; default: node.api.write_probe of the ConfigMap, or off
   resources     the resources of the container
 The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same parameters, and the label raft-cluster.
 */}}
@@ -32,6 +33,10 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
   env:
     - name: RAFT_EXPORTER_RUN_RESTART_TIME # a pod that is back within this time sends no notification
       value: {{ .restartTime | default "5m" | quote }}
+    {{- if .writeProbe }}
+    - name: RAFT_EXPORTER_RUN_WRITE_PROBE # a write that changes no data, about every 5 s
+      value: {{ .writeProbe | quote }}
+    {{- end }}
   ports:
     - name: raft-exporter
       containerPort: 19641

@@ -1,0 +1,35 @@
+# Instead of values-tls.yaml: the same values, with the write probe. See docs/kubernetes.md.
+server:
+  extraLabels: {raft-cluster: consul}
+  extraContainers:
+    - name: raft-exporter
+      image: registry.example.org/raft-exporter:0.8.0
+      command: # restart the sidecar inside its container: a container that exits makes the pod unready
+        - sh
+        - -c
+        - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
+        - raft-exporter
+      args: [run, --node, "https://localhost:8501"]
+      env:
+        # A pod that is back within this time sends no notification. It includes scheduling and catching up.
+        - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
+        # A write that changes no data, about every 5 s. It needs the permission in policy-write-probe.hcl.
+        - {name: RAFT_EXPORTER_RUN_WRITE_PROBE, value: "true"}
+        - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
+          valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
+        - {name: CONSUL_CACERT, value: /consul/tls/ca/tls.crt}
+      ports: [{name: raft-exporter, containerPort: 19641}]
+      resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
+        requests: {cpu: 50m, memory: 96Mi}
+        limits: {memory: 256Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+      volumeMounts:
+        - {name: tmp, subPath: raft-exporter, mountPath: /run/raft-exporter} # for the socket
+        - {name: consul-ca-cert, mountPath: /consul/tls/ca, readOnly: true}
+        # To detect a full disk, add the data volume. Its name is data-NAMESPACE. The sidecar sees only an empty folder.
+        # - {name: data-consul, subPath: raft-exporter, mountPath: /consul/data, readOnly: true}

@@ -1,0 +1,32 @@
+# Instead of values.yaml: the same values, with the write probe. See docs/kubernetes.md.
+server:
+  extraLabels: {raft-cluster: openbao}
+  extraContainers:
+    - name: raft-exporter
+      image: registry.example.org/raft-exporter:0.8.0
+      command: # restart the sidecar inside its container: a container that exits makes the pod unready
+        - sh
+        - -c
+        - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
+        - raft-exporter
+      args: [run, --node, "http://127.0.0.1:8200", --node-role, raft-exporter, --data-dir, /openbao/data, --telemetry, "udp:127.0.0.1:8125"]
+      env:
+        # A pod that is back within this time sends no notification. It includes scheduling, unsealing and catching up.
+        - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
+        # A write that changes no data, about every 5 s. It needs the permission in policy-write-probe.hcl.
+        - {name: RAFT_EXPORTER_RUN_WRITE_PROBE, value: "true"}
+        - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
+          valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
+      ports: [{name: raft-exporter, containerPort: 19641}]
+      resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
+        requests: {cpu: 50m, memory: 96Mi}
+        limits: {memory: 256Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+      volumeMounts:
+        - {name: home, subPath: raft-exporter, mountPath: /run/raft-exporter} # for the socket
+        - {name: data, subPath: raft-exporter, mountPath: /openbao/data, readOnly: true} # an empty folder, to detect a full disk
