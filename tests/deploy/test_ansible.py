@@ -124,6 +124,26 @@ def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_p
 
 
 @pytest.mark.part("other")
+@pytest.mark.parametrize("version", ["oldest", "newest"])
+def test_the_switch_turns_on_the_write_probe_on_existing_hosts(version, namespaces, tmp_path):
+    with booted(2, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
+        controller = Controller(machines, tmp_path, version)
+        settings = package_settings(machines[0])
+        administrator = {"raft_exporter_setup_environment": machines[0].variables}
+
+        def have_key():
+            return ["write_probe" in files_of(each, "raft-exporter.yml") for each in machines]
+
+        controller.play("setup.yml", **settings, **administrator)
+        assert have_key() == [False, False]
+        flags = "--tags=raft_exporter_configure", "-e", "raft_exporter_write_probe=true"
+        controller.play("setup.yml", *flags, **settings, **administrator)
+        assert have_key() == [True, True]
+        assert controller.play("setup.yml", *flags, **settings)[1] == [0, 0]
+        assert controller.play("setup.yml", flags[0], **settings)[1] == [0, 0]
+
+
+@pytest.mark.part("other")
 @EACH_SETUP
 def test_the_role_adds_a_host_beside_a_dead_one_renews_the_files_and_changes_nothing_twice(
     systems, version, namespaces, tmp_path

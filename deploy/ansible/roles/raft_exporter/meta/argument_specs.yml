@@ -21,7 +21,7 @@ argument_specs:
       raft_exporter_setup_environment:
         description:
           - The variables of an administrator on the first host, such as VAULT_ADDR, VAULT_TOKEN and VAULT_CACERT.
-          - Only the first run needs them, and a run that replaces the token or the TLS files.
+          - Only the first run needs them, and a run that replaces the token or the TLS files, or turns on the write probe.
         type: dict
         default: {}
       raft_exporter_first_host:
@@ -36,3 +36,9 @@ argument_specs:
         elements: str
         choices: [token, tls, secrets]
         default: []
+      raft_exporter_write_probe:
+        description:
+          - Turn on the write probe, even on hosts that have a sidecar. It adds one permission to the policy, and one key to each configuration.
+          - C(false) does not turn it off. If the first host has the probe, the other hosts get it too.
+        type: bool
+        default: false

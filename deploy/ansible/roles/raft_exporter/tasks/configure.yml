@@ -35,7 +35,7 @@
           folder=$(mktemp --directory /run/setup.XXXXXXXX)
           trap 'rm -r "$folder"' EXIT
           trap 'exit 1' HUP INT TERM
-          raft-exporter setup --yes --cluster {{ raft_exporter_cluster | quote }} --export "$folder/join" \
+          raft-exporter setup --yes --cluster {{ raft_exporter_cluster | quote }} --export "$folder/join" {{ __raft_exporter_probe_option }} \
             {{ __raft_exporter_system_option }} {{ __raft_exporter_replace_options | reject('search', 'secrets') | join(' ') }} >&2 </dev/null
           cat "$folder/join"
       register: __raft_exporter_first_setup
