@@ -32,11 +32,11 @@ def clusters_on(machines, home, *systems, **options):
         yield clusters
 
 
-def set_up(first, *others):
+def set_up(first, *others, write_probe=True):
     """Follow steps 1 to 3. Return the output on the first host."""
     for machine in (first, *others):
         machine.run(INSTALL)
-    output = first.run(SETUP, "y\n")
+    output = first.run(SETUP if write_probe else SETUP.replace(" --write-probe", ""), "y\n")
     addresses = " ".join(f"10.0.0.{each.name[1:]}" for each in others)
     commands = JOIN.replace("10.0.0.2 10.0.0.3", "OTHERS").replace("10.0.0.1", first.name)
     on_workstation(commands.replace("OTHERS", addresses), [first, *others])
@@ -111,6 +111,7 @@ def test_the_page_delivers_a_test_alert_from_vault(namespaces, tmp_path):
         assert delivered(receiver) == {("pager", "RaftTestAlert", "prod")}
 
         settings = yaml.safe_load((third.root / "etc/raft-exporter/raft-exporter.yml").read_text())
+        assert settings["node"]["api"]["write_probe"] is True
         assert settings["node"]["data_dir"] == "/opt/vault/data"
         assert settings["node"]["api"]["tls"] == {"ca_file": "ca.pem"}  # Vault needs no client certificate
         assert third.run("systemctl restart raft-exporter; raft-exporter health").startswith("ok\n")

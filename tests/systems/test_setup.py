@@ -162,7 +162,7 @@ def test_consul_without_tls_and_acls_needs_no_variables(tmp_path):
     ):
         host.variables = {}
         host.run(INSTALL + SETUP + DOCTOR)
-        assert api_of(host) == {"url": "http://127.0.0.1:8500"}
+        assert api_of(host) == {"url": "http://127.0.0.1:8500", "write_probe": True}
 
 
 def on_own_address(server):
@@ -207,6 +207,7 @@ def test_a_standby_with_a_wildcard_on_another_address_and_port(trusted, tmp_path
         for machine in machines:
             assert api_of(machine) == {
                 "url": f"https://{machine.address}:8443",
+                "write_probe": True,
                 "token_file": "node.token",
                 "tls": tls,
             }

@@ -62,6 +62,11 @@ class Site:
             assert __version__ in host.run(f"{INSTALL}raft-exporter --version").splitlines()[-1]
         self.prometheus.run(RULES.splitlines()[0] + f"\n{RELOAD}")
 
+    def turn_on_write_probe(self):
+        first, others = recipe("With setup")
+        self.first.run(first, "y\n")
+        self.on_workstation(others)
+
     def replace_host(self, job):
         join, wait, remove = recipe("Add or replace a host")
         old = self.hosts.pop()
@@ -143,12 +148,13 @@ def test_a_year_of_routine_work_sends_nothing_and_a_dead_server_still_pages(syst
         for host in (*site.hosts, site.prometheus):
             host.run("rm raft-exporter_*.deb")
             shutil.copy(released, host.root / "root")
-        job = scrape_job(set_up(*site.hosts))
+        job = scrape_job(set_up(*site.hosts, write_probe=False))
         site.prometheus.run(INSTALL)
         receiver = stack.enter_context(monitoring(site.prometheus, job))
 
         for work, *arguments in (
             (site.upgrade, package),
+            (site.turn_on_write_probe,),
             (site.replace_host, job),
             (site.renew_token,),
             (site.renew_certificates,),
