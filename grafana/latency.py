@@ -1,4 +1,4 @@
-"""Disks, and the latency and failures of heartbeats and probes. Part of Raft / Cluster."""
+"""Disks, and the latency and failures of writes, heartbeats and probes. Part of Raft / Cluster."""
 
 from __future__ import annotations
 
@@ -7,11 +7,14 @@ from grafana.panels import Built, Size, Words
 from grafana.promql import RATE_INTERVAL, each_member, each_node, member, observed, of, where
 
 _BY_NODE = "{{reporter}}"
+_QUANTILES = (("median", 0.5), ("99th percentile", 0.99))
+_NEEDS_WRITE_PROBE = "Needs the write probe (node.api.write_probe) on Vault, OpenBao, Consul or Nomad."
 
 
 def probes() -> tuple[Built, ...]:
     """Return the panels that need only the sidecars."""
     return (
+        *_write_latency(),
         *_latency(
             "Probe latency",
             "Round-trip time of the slowest kind of probe that each member answers: a Raft request, a TLS "
@@ -19,6 +22,7 @@ def probes() -> tuple[Built, ...]:
             of("raft_peer_probe_duration_seconds_bucket"),
             "No probe was answered.",
         ),
+        _failed_writes(),
         _failed_probes(),
     )
 
@@ -35,6 +39,39 @@ def heartbeats() -> tuple[Built, ...]:
         _failed_heartbeats(),
         _disk_latency(),
     )
+
+
+def _write_latency() -> list[Built]:
+    buckets = f"rate({of('raft_write_probe_duration_seconds_bucket')}{RATE_INTERVAL})"
+    return [
+        panels.lines(
+            Words(
+                f"Write latency, {name}",
+                "Latency of the write probe through each server. Only writes that worked count, so an "
+                "outage is a gap.",
+                f"{_NEEDS_WRITE_PROBE} It is also empty while all writes fail.",
+            ),
+            Size(12, 8),
+            (each_node(f"histogram_quantile({quantile}, {buckets})"), _BY_NODE),
+            unit="s",
+        )
+        for name, quantile in _QUANTILES
+    ]
+
+
+def _failed_writes() -> Built:
+    failed = of("raft_write_probes_total", where("result", "failed"))
+    return panels.lines(
+        Words(
+            "Failed write probes",
+            "Write probes through each server that failed. Probes are rarer while a server hangs, so a low "
+            "rate can be a full outage.",
+            _NEEDS_WRITE_PROBE,
+        ),
+        Size(12, 8),
+        (each_node(f"rate({failed}{RATE_INTERVAL})"), _BY_NODE),
+        unit="ops",
+    ).axis_soft_max(1)
 
 
 def _disk_latency() -> Built:
@@ -73,7 +110,7 @@ def _latency(title: str, description: str, metric: str, no_data: str) -> list[Bu
             (each_member(f"histogram_quantile({quantile}, {by_member})"), _BY_NODE),
             unit="s",
         )
-        for name, quantile in (("median", 0.5), ("99th percentile", 0.99))
+        for name, quantile in _QUANTILES
     ]
 
 

@@ -222,6 +222,8 @@ REDUCED_FAILURE_TOLERANCE: Final = f"-1 * {_ALL_ALONE} or ({verdict(_SIGN)} unle
 """Its sign, or ``ALL_ONLINE``, of the clusters in which a voter was not online at some time of the range."""
 WRITES: Final = f"({verdict(_WRITES)} or 0 * {_ALL_ALONE})"
 """Whether the cluster accepts writes. If the best-informed sidecars can't tell, there is no series."""
+ANY_WRITES: Final = f"(max by (cluster) ({_WRITES}) or 0 * {_ALL_ALONE})"
+"""A shorter form of ``WRITES``. It differs only while the sidecars disagree."""
 _EFFECT: Final = f"{of('raft_cluster_effect')} >= 0"
 EFFECT: Final = f"({verdict(_EFFECT)} or 0 * {_ALL_ALONE})"
 """The worst effect that the best-informed sidecars report. Only Prometheus sees that all are alone."""

@@ -196,7 +196,7 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         if most > _MAX_SERIES:
             large[query] = most
     # No sidecar has a fault of its own, and no other cluster is healthy. tests/grafana has these cases.
-    # The nodes send no telemetry. They have no seal, autopilot, version or Raft files.
+    # The nodes send no telemetry. They have no seal, autopilot, version, Raft files or write probe.
     assert set(empty) <= {
         ("Raft / Node", "Commits, 99th percentile", "A"),
         ("Raft / Node", "Writes to the log, 99th percentile", "A"),
@@ -205,6 +205,8 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         *(("Raft / Cluster", "Members", ref) for ref in "GI"),
         ("Raft / Cluster", "Member details", "H"),
         ("Raft / Cluster", "Disk latency", "A"),
+        *(("Raft / Cluster", f"Write latency, {name}", "A") for name in ("median", "99th percentile")),
+        ("Raft / Cluster", "Failed write probes", "A"),
         ("Raft / Cluster", "State of each member", "B"),
         ("Raft / Exporter", "Own health checks", "A"),
         # These rows need an alert of Prometheus, a restart time, or sidecars that can't tell.

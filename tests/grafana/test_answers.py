@@ -2,16 +2,15 @@
 
 import json
 import math
-import subprocess
 from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import NamedTuple
 
 import pytest
 
 from grafana.states import ALL_ONLINE, ISOLATED, LOST_BY_SURVIVORS, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
 from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
+from tests.grafana.promtool import Answer, evaluate
 from tests.grafana.queries import load, queries
 
 pytestmark = pytest.mark.lab  # they need promtool
@@ -25,13 +24,6 @@ NOT_KNOWN = "NaN " * (SCRAPES + 1) + "0"
 
 Views = Mapping[str, Mapping[str, str]]
 """The state of each member by sidecar. Missing members are online."""
-
-
-class Answer(NamedTuple):
-    """One series of a result."""
-
-    labels: dict[str, str]
-    value: float
 
 
 @dataclass(frozen=True)
@@ -135,30 +127,12 @@ class PanelQuery:
             query for query in queries(load(dashboard), **chosen) if (query.panel, query.ref) == (panel, ref)
         ]
         series = {name: value for cluster in clusters for name, value in cluster.series().items()}
-        # promtool prints the result only if a test fails.
-        unexpected = {"labels": '{__name__="unexpected"}', "value": -1}
-        test = {
-            "interval": "5s",
-            "input_series": [
-                # The target remains after its sidecar stopped.
-                {
-                    "series": name,
-                    "values": f"{value}x{SCRAPES} " + ("0x200" if name.startswith("up{") else "stale"),
-                }
-                for name, value in series.items()
-            ],
-            "promql_expr_test": [{"expr": query_of_panel.expr, "eval_time": at, "exp_samples": [unexpected]}],
+        # The target remains after its sidecar stopped.
+        samples = {
+            name: f"{value}x{SCRAPES} " + ("0x200" if name.startswith("up{") else "stale")
+            for name, value in series.items()
         }
-        path = self.place / "test.yml"
-        path.write_text(json.dumps({"evaluation_interval": "5s", "tests": [test]}))
-        result = subprocess.run(
-            [self.tool, "test", "rules", str(path)], capture_output=True, text=True, check=False, timeout=60
-        )
-        output = (result.stdout + result.stderr).split("got:")
-        assert len(output) == 2, output
-        return sorted(
-            _answers(output[1].strip().splitlines()[0]), key=lambda answer: sorted(answer.labels.items())
-        )
+        return evaluate(self.tool, self.place, query_of_panel.expr, samples, interval="5s", at=at)
 
     def problems(self, *clusters, dashboard="raft-cluster", **chosen):
         """Return the rows of all queries of the table "Problems"."""
@@ -168,24 +142,6 @@ class PanelQuery:
             for ref in refs
             for answer in self(*clusters, dashboard=dashboard, panel="Problems", ref=ref, **chosen)
         ]
-
-
-def _answers(text):
-    """Parse samples in Go's format: ``{a="b"} 1E+00, {...} 2E+00``, or ``nil``."""
-    decoder = json.JSONDecoder()
-    found = []
-    while text.startswith("{"):
-        labels = {}
-        text = text[1:]
-        while not text.startswith("}"):
-            name, _, text = text.partition("=")
-            value, end = decoder.raw_decode(text)
-            labels[name.strip(", ")] = value
-            text = text[end:]
-        value, _, text = text[1:].partition(",")
-        found.append(Answer(labels, float(value)))
-        text = text.strip()
-    return found
 
 
 @pytest.fixture
@@ -425,7 +381,9 @@ def test_a_short_unknown_time_is_on_the_timeline_of_writes(ask):
 
 
 def test_time_in_which_prometheus_did_not_scrape_is_unknown(ask):
-    cluster = Cluster("orders", past={"raft_cluster_writes_possible": "1 _x60"})
+    cluster = Cluster(
+        "orders", past={"raft_cluster_writes_possible": "1 _x60", "raft_node_isolated": "0 _x60"}
+    )
     (unknown,) = ask(cluster, dashboard="raft-cluster", panel="Time unknown", at="302s", range="5m")
     assert unknown.value >= 230
 
