@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from raft_exporter.sources.node_api.adapter import Adapter, Condition
+from raft_exporter.sources.node_api.adapter import OF_WRITE_PROBE, Adapter, Condition
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views import metrics
 from raft_exporter.views.process_metrics import process_metrics
@@ -22,6 +22,7 @@ OF_GO_SERVICE: Final = {
     metrics.NODE_DATA.name: Condition.DATA_DIR,
     metrics.NODE_OPERATION_P99.name: Condition.TELEMETRY,
     metrics.PEER_AUTOPILOT_HEALTHY.name: Condition.NEVER,
+    **dict.fromkeys(OF_WRITE_PROBE, Condition.NEVER),
 }
 """As ``Adapter.exports``, for a service with the observer."""
 _OF_SIDECAR: Final = ("raft_exporter_", "raft_health_check", "raft_peer_override")
@@ -80,7 +81,22 @@ _MOST_NEEDED: Final = {
     "raft_node_certificate_expiry_timestamp_seconds": "When does the server's certificate expire?",
 }
 QUERIES: Final = {
-    "Writes are blocked.": "max by (cluster) (raft_cluster_writes_possible) == 0",
+    "Writes are blocked now.": (
+        "last_over_time((\n"
+        "  max by (cluster) (raft_cluster_writes_possible) >= 0\n"
+        "  or 1 - min by (cluster) (raft_node_isolated) == 0\n"
+        ")[1m:5s]) == 0"
+    ),
+    "The availability over 30 days, from 0 to 1. Needs the write probe.": (
+        "1 - avg_over_time(quantile by (cluster) (0.5,\n"
+        "  irate(raft_cluster_writes_blocked_seconds_total[150s])\n"
+        "  and raft_cluster_writes_blocked_seconds_total\n"
+        "  and raft_cluster_writes_blocked_seconds_total offset 15s\n"
+        ")[30d:15s])"
+    ),
+    "The 99th percentile of the write latency, in seconds. Needs the write probe.": (
+        "histogram_quantile(0.99, sum by (cluster, le) (rate(raft_write_probe_duration_seconds_bucket[5m])))"
+    ),
     "No further voter may fail.": "max by (cluster) (raft_cluster_failure_tolerance) < 1",
     "Most sidecars report a member as offline.": (
         'avg by (cluster, peer) (raft_peer_state{state="offline"}) > 0.5'
@@ -119,7 +135,7 @@ def markdown() -> str:
         "|---|---|",
         *(f"| {question} | `{name}` |" for name, question in _MOST_NEEDED.items()),
         "",
-        "## Five queries",
+        "## Queries",
         "",
         "Each sidecar exports its own view, so aggregate by `cluster`. In an alert, add `for: 1m` to ignore",
         "restarts and elections.",
@@ -127,6 +143,14 @@ def markdown() -> str:
         "```promql",
         "\n\n".join(f"# {meaning}\n{query}" for meaning, query in QUERIES.items()),
         "```",
+        "",
+        "- **Blocked writes:** if most hosts are off, the survivors can't tell whether writes work. So the",
+        "  query also matches if each sidecar that answers is isolated. While no sidecar can tell, for",
+        "  example when the hosts return sealed, it keeps the last answer for a minute.",
+        "- **Availability:** the median ignores a sidecar that is only cut off. The two `and` lines omit",
+        "  a sidecar that is down, or has just returned. Time in which no probe can tell does not count.",
+        "  [The dashboards](dashboards.md#availability) also work without the",
+        "  [write probe](configuration.md#node). On VictoriaMetrics, allow 200,000 points in a subquery.",
         "",
         "## Reference",
         "",
@@ -141,7 +165,8 @@ def markdown() -> str:
         '  in brackets. "Go service" means a service with the observer. The certificate metric requires TLS.',
         "  For a described program, the fields of its description decide.",
         "- On other systems, or without the requirement, a gauge is NaN or has no series. **A counter or",
-        "  histogram stays 0**, because earlier releases promise its series.",
+        "  histogram stays 0**, because earlier releases promise its series. The metrics of the write",
+        "  probe have no series while it is off.",
         "",
         *_tables(metric for metric in metrics.METRICS if metric not in (*_FOR_RULES, *_FOR_EARLIER_RULES)),
         "## Process metrics",
@@ -157,6 +182,8 @@ def markdown() -> str:
         "Your own queries do not need [these metrics](development/rule-metrics.md).",
         "",
         "### [For earlier releases](development/rule-metrics.md#for-earlier-releases)",
+        "",
+        "### [Five queries](#queries)",
     ]
     return "\n".join(lines) + "\n"
 

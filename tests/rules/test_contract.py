@@ -15,7 +15,7 @@ from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
-from raft_exporter.views.metrics import METRICS
+from raft_exporter.views.metrics import METRICS, MetricType
 from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed
@@ -128,7 +128,8 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
 
 @pytest.mark.parametrize("query", QUERIES.values())
 def test_the_documented_queries_read_existing_metrics(query):
-    assert {each.name for each in selectors(parse(query))} <= LABELS.keys()
+    buckets = {f"{metric.name}_bucket" for metric in METRICS if metric.kind is MetricType.HISTOGRAM}
+    assert {each.name for each in selectors(parse(query))} <= LABELS.keys() | buckets
 
 
 def test_a_comment_describes_each_released_series():
