@@ -25,6 +25,7 @@ from lab.waiting import require
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.runtime.errors import DemoError
 from tests.exam.raft_logs import RaftLogs
+from tests.grafana.queries import load, queries
 
 _INTERVAL = 2.0
 
@@ -128,11 +129,9 @@ class Monitor:
 
     def blocked_seconds(self, seconds):
         """Return the "Time blocked" of the Cluster dashboard for the last seconds."""
-        query = (
-            "5 * sum_over_time(quantile by (cluster) (0.5, "
-            "irate(raft_cluster_writes_blocked_seconds_total[150s]) "
-            f"and raft_cluster_writes_blocked_seconds_total)[{seconds}s:5s])"
-        )
+        rate_interval = f"{4 * max(self._history.scrape_interval, 15):.0f}s"  # as Grafana sets it
+        found = queries(load("raft-cluster"), range=f"{seconds}s", rate_interval=rate_interval)
+        (query,) = (each.expr for each in found if each.panel == "Time blocked")
         return sum(each.value for each in self._programs.query(query))
 
     def next_decisive_scrape(self, server, alert):
