@@ -26,8 +26,7 @@ from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.history.log_lag import LogHistory
-from raft_exporter.health.history.probed_writes import probed_writes
-from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.history.trends import Trends, probed_writes
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.problems.findings import Findings

@@ -128,10 +128,10 @@ class Exposition:
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
         verdict = self._health.recent_verdict(self._state, now)
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
+        cluster = self._cluster(verdict, now, small)
         members = self._member_metrics.collect(now, self._wall(), small=small)
-        for metric, samples in chain(self._cluster(verdict, now, small), members):
+        for metric, samples in chain(cluster, self._writes(verdict, small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
-        yield from self._writes(verdict, small)
         yield from self._exporter(small, url.startswith("https:"))
         yield _internal_errors(url)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)

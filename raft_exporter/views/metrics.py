@@ -299,6 +299,18 @@ HEALTH_CHECK_SINCE: Final = Metric(
 WRITES: Final = Metric(
     "raft_cluster_writes_possible", _G, f"Whether clients can write through most servers. {_UNKNOWN}"
 )
+EFFECT: Final = Metric(
+    "raft_cluster_effect",
+    _G,
+    f"0: writes blocked, 1: at risk, 2: restarting, 3: needs attention, 4: healthy. {_UNKNOWN}",
+)
+BLIND_CHECK: Final = Metric(
+    "raft_health_check_blind",
+    _G,
+    "1 for each health check that can't work at the moment: the sidecar can't see what it needs. There "
+    "is no series for the others. `raft-exporter doctor` names the missing setting.",
+    ("check",),
+)
 WRITE_PROBES: Final = Metric(
     "raft_write_probes_total",
     _C,
@@ -314,18 +326,6 @@ WRITES_BLOCKED: Final = Metric(
     _C,
     "Time in which the write probes through most voters failed, or took over 2 s. A sidecar that is alone "
     "counts by its own probe. There is no series while no probe can tell.",
-)
-EFFECT: Final = Metric(
-    "raft_cluster_effect",
-    _G,
-    f"0: writes blocked, 1: at risk, 2: restarting, 3: needs attention, 4: healthy. {_UNKNOWN}",
-)
-BLIND_CHECK: Final = Metric(
-    "raft_health_check_blind",
-    _G,
-    "1 for each health check that can't work at the moment: the sidecar can't see what it needs. There "
-    "is no series for the others. `raft-exporter doctor` names the missing setting.",
-    ("check",),
 )
 
 PEER_INFO: Final = Metric(

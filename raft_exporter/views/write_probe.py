@@ -13,6 +13,7 @@ from raft_exporter.views.api_responses import NOT_USED, Check
 from raft_exporter.views.times import duration
 
 _NAME: Final = "write probe"
+_SEE_STATUS: Final = "raft-exporter status shows whether writes through the other servers work"
 _TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exporter setup --write-probe"
 
 
@@ -33,7 +34,7 @@ def _result(probe: WriteProbe, now: float) -> Check:
     present, last = probe.log.state(now), probe.last
     if present.result is WriteResult.FAILED and not present.is_only_slow:
         error = last.error if last and last.result is WriteResult.FAILED else "no answer"
-        return Check(_NAME, False, f"has failed for {duration(present.lasted)}: {error}")
+        return Check(_NAME, False, f"has failed for {duration(present.lasted)}: {error}", _SEE_STATUS)
     if last is None:
         return Check(_NAME, None, "has no result yet")
     if last.result is WriteResult.CANT_TELL:

@@ -152,7 +152,9 @@ def test_a_ready_token_works_after_the_permission_is_added_by_hand(system, tmp_p
         with_command(host, server)
         host.run(f"{YES}; mv {FOLDER}/node.token ready; rm /{CONFIG}")
         ready = f"{WITH_PROBE} --token-file ready"
-        assert f"needs the permission {SERVER_SYSTEMS[system].probe_permission}" in refusal(host, ready)
+        assert f"needs the permission {SERVER_SYSTEMS[system].write_request.permission}" in refusal(
+            host, ready
+        )
         commands = dict(zip(("vault", "consul", "nomad"), recipe("By hand"), strict=True))
         commands["openbao"] = commands["vault"].replace("/vault", "/openbao").replace("vault ", "bao ")
         host.run(commands[system])

@@ -74,7 +74,7 @@ def administrator(system: ServerSystem, identity: list[str], *, for_token: bool 
     alternative = "use --token-file, or --join"
     if not for_token:
         purpose = f"to allow the write probe in {system.title}"
-        alternative = f"give the sidecar's token the permission {system.probe_permission}"
+        alternative = f"give the sidecar's token the permission {system.write_request.permission}"
     if token is None:
         raise SetupError(f"{purpose}, set {names.token} (sudo needs -E). Or {alternative}")
     api = _connection(system, identity, purpose)

@@ -13,6 +13,7 @@ from typing import Any, Final
 from raft_exporter.cli.host_setup.connection import ServerConnection, field
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.packaged_files import policy_text, write_probe_policy_text
+from raft_exporter.sources.node_api.adapter import WriteRequest
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.nomad import NomadAdapter
@@ -39,8 +40,8 @@ class ServerSystem(ABC):
     """Where its command connects without a variable."""
     revoke: str
     """The command that revokes a token, without the accessor."""
-    probe_permission: str
-    """The permission that the write probe needs, in words."""
+    write_request: WriteRequest
+    """That of the write probe."""
     probe_cost = ""
     """A sentence about what the write probe costs on this system, besides its Raft entries."""
 
@@ -69,6 +70,13 @@ class ServerSystem(ABC):
     def why_no_write_probe(self, api: ServerConnection) -> str:
         """Return why the write probe can't work on this server with any token. Empty if it can."""
         return ""
+
+    def send_write_probe(self, api: ServerConnection) -> None:
+        """Send the request of the write probe once. It changes no data."""
+        request = self.write_request
+        answer = api.send(request.method, request.path, request.body)
+        if answer.status != request.status:  # Nomad reports the intended conflict as an error
+            api.accepted(request.path, answer)
 
     def other_policies(self, api: ServerConnection) -> list[str]:
         """Return the policies of a token that are not known to be read-only."""
@@ -127,10 +135,6 @@ class ServerSystem(ABC):
         """Replace the rules of the existing policy. Its tokens and its other fields stay."""
 
     @abstractmethod
-    def send_write_probe(self, api: ServerConnection) -> None:
-        """Send the request of the write probe once. It changes no data."""
-
-    @abstractmethod
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         """Return a new token for the sidecars. ``has_own_policy``: the cluster's policy is ours."""
 
@@ -143,7 +147,7 @@ class _Vault(ServerSystem):
     variables: tuple[Variables, ...] = VaultAdapter.variables[:1]
     api_ports, other_ports = (8200,), (8201,)
     default_address, revoke = "https://127.0.0.1:8200", "vault token revoke -accessor"
-    probe_permission = "delete on the path cubbyhole/raft-exporter"
+    write_request = VaultAdapter.write_request
     probe_cost = "The sidecars then write about twice as much to the audit log."
     _POLICY: Final = f"/v1/sys/policies/acl/{POLICY}"
 
@@ -190,9 +194,6 @@ class _Vault(ServerSystem):
 
     def update_policy(self, api: ServerConnection, rules: str) -> None:
         self.create_policy(api, rules)
-
-    def send_write_probe(self, api: ServerConnection) -> None:
-        api.call("DELETE", "/v1/cubbyhole/raft-exporter")
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         # Another policy may rely on the default policy for the right to renew the token.
@@ -249,7 +250,7 @@ class _Consul(_Agent):
     variables = ConsulAdapter.variables
     api_ports, other_ports = (8500, 8501), (8300, 8301, 8302, 8502, 8503, 8600)
     default_address, revoke = "http://127.0.0.1:8500", "consul acl token delete -id"
-    probe_permission = "write on the key raft-exporter/probe"
+    write_request = ConsulAdapter.write_request
     permissions = _AGENT_PERMISSIONS | {"operator:read": "/v1/operator/raft/configuration?stale=true"}
 
     def is_administrator(self, api: ServerConnection) -> bool:
@@ -281,9 +282,6 @@ class _Consul(_Agent):
         path = f"/v1/acl/policy/{field(old, 'ID')}"
         api.call("PUT", path, _only(old, "Name", "Description", "Datacenters") | {"Rules": rules})
 
-    def send_write_probe(self, api: ServerConnection) -> None:
-        api.call("PUT", "/v1/kv/raft-exporter/probe?cas=1")
-
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         body = {"Description": _DESCRIPTION, "Policies": [{"Name": POLICY}]}
         return str(field(api.call("PUT", "/v1/acl/token", body), "SecretID"))
@@ -295,7 +293,7 @@ class _Nomad(_Agent):
     variables = NomadAdapter.variables
     api_ports, other_ports = (4646,), (4647, 4648)
     default_address, revoke = "http://127.0.0.1:4646", "nomad acl token delete"
-    probe_permission = "write on the variable raft-exporter/probe in the namespace default"
+    write_request = NomadAdapter.write_request
     permissions = _AGENT_PERMISSIONS
     _POLICY: Final = f"/v1/acl/policy/{POLICY}"
 
@@ -327,12 +325,6 @@ class _Nomad(_Agent):
                 f"the write probe needs the variables of Nomad 1.4 or later, and this server has {version[0]}"
             )
         return ""
-
-    def send_write_probe(self, api: ServerConnection) -> None:
-        path = "/v1/var/raft-exporter/probe?cas=1"
-        answer = api.send("PUT", path, {"Items": {"probe": "1"}})
-        if answer.status != 409:  # the condition has failed, as intended
-            api.accepted(path, answer)
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
         body = {"Name": _DESCRIPTION, "Type": "client", "Policies": [POLICY]}

@@ -77,7 +77,7 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
 
 def _permission(plan: SidecarPlan) -> str:
     file = f"examples/{plan.system.name}/policy-write-probe.hcl"
-    return f"the permission {plan.system.probe_permission} ({file})"
+    return f"the permission {plan.system.write_request.permission} ({file})"
 
 
 def edited_config(plan: SidecarPlan) -> str:

@@ -10,9 +10,7 @@ from __future__ import annotations
 from collections import deque
 from typing import Final
 
-from raft_exporter.cluster.leadership import Leadership
-from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.cluster.states import NEVER
 
 _WINDOW: Final = 300.0
 """Seconds for which an interruption counts after its end."""
@@ -72,23 +70,3 @@ def _take_much_time(spans: list[tuple[float, float]]) -> bool:
     lengths = [end - start for start, end in spans]
     longest, whole = max(lengths), spans[-1][1] - spans[0][0]
     return sum(lengths) - longest >= _SHARE * (whole - longest)
-
-
-def unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
-    """Return since when no leader serves, by the evidence besides the write probes. None if one may serve.
-
-    The followers name a leader that has paused until their election timeout, which is 5 to 10 s on Vault and
-    Consul. So a leader that does not answer counts like a missing one.
-    """
-    if not state.speaks_for_cluster or state.has_just_woken(now):
-        return None
-    reported = state.reports.leader(state.thresholds, now)
-    # A server that has paused does not tell its own sidecar that it still leads.
-    last_named = state.node.leader_id if leader.exists is None else ""
-    member = state.members.get(leader.id or reported or last_named)
-    if member is None:
-        return now if leader.exists is False else None
-    is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
-    if member.detected.state is State.STALLED or is_silent:
-        return now - state.thresholds.suspect_after  # the detection has taken that long
-    return None

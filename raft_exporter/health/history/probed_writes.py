@@ -6,14 +6,13 @@ verdict, the page about a leader that serves no writes, and the window of interr
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Role, WriteProbeState, WriteResult
+from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.cluster.state import ClusterState
 
 
 class ProbedWrites(Struct, frozen=True):
@@ -43,7 +42,7 @@ class ProbedWrites(Struct, frozen=True):
         return self.worked is not None or self.none_works_since is not None
 
 
-class _Probe(NamedTuple):
+class VoterProbe(NamedTuple):
     """The probe through one voter. ``since`` and ``worked_at`` are observed times."""
 
     state: WriteProbeState
@@ -54,21 +53,20 @@ class _Probe(NamedTuple):
     """Its server is down, sealed or cut off. That explains a failure, whatever the other servers do."""
 
     @classmethod
-    def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> _Probe:
+    def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> VoterProbe:
+        """Return the probe that had this state at the observed time ``at``."""
         worked_at = None if state.worked is None else at - state.worked
         return cls(state, at - state.lasted, worked_at, leads, is_out)
 
 
-def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:
-    """Count the probes at the observed time ``now``. ``own`` is that of this sidecar, None if it is off."""
-    reported = list(_reported(state, own, now))
+def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
+    """Count the probes of the voters whose sidecars report. None stands for a sidecar without the probe."""
     probes = [probe for probe in reported if probe is not None]
     if not probes:
         return ProbedWrites()
     working = [probe for probe in probes if probe.state.result is WriteResult.WORKED]
     troubled = [probe for probe in probes if probe.state.result is WriteResult.FAILED]
     failing = [probe for probe in troubled if not probe.state.is_only_slow]
-    voters = len(state.members.voters)
     abstentions = len(reported) - len(working) - len(troubled)
     last_success = max((probe.worked_at or probe.since for probe in working), default=None)
     return ProbedWrites(
@@ -81,24 +79,7 @@ def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) 
     )
 
 
-def _reported(state: ClusterState, own: WriteProbeState | None, now: float) -> Iterator[_Probe | None]:
-    """Yield the probe of each voter whose sidecar reports. It is None if that sidecar has no probe."""
-    if state.was_removed or state.identities.is_outsider:
-        return
-    reports = state.reports.latest()
-    for voter in state.members.voters:
-        peer = voter.server.id
-        if peer == state.node.id:
-            leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
-            yield _Probe.of(own, now, leads=leads, is_out=is_out) if own else None
-        elif peer in reports and now - reports[peer].at < state.thresholds.gone_after:
-            received = reports[peer]
-            report, probe = received.report, received.assessment.write_probe
-            is_out = report.api_down or report.sealed or report.isolated
-            yield _Probe.of(probe, received.at, leads=report.leads, is_out=is_out) if probe else None
-
-
-def _since_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> float | None:
+def _since_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> float | None:
     """Return since when enough of these probes fail to speak for the cluster. None if they are too few."""
     oldest_first = sorted(failing, key=lambda probe: probe.since)
     for count in range(1, len(failing) + 1):
@@ -107,7 +88,7 @@ def _since_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> flo
     return None
 
 
-def _are_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> bool:
+def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> bool:
     """Return whether these failures show that the cluster takes no writes.
 
     A sidecar that has no probe, or can't tell, abstains. So if only two of five sidecars have the probe,
@@ -122,7 +103,7 @@ def _are_most(failing: Sequence[_Probe], voters: int, abstentions: int) -> bool:
     return bool(unexplained) and len(unexplained) >= majority(voters - abstentions)
 
 
-def _start(failing: Sequence[_Probe]) -> float:
+def _start(failing: Sequence[VoterProbe]) -> float:
     """Return when these probes began to fail together.
 
     That is the first failure, unless one of them has worked since then. For example, if n3 has been down

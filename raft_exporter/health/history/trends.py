@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections import deque
 from typing import Final
 
-from raft_exporter.cluster.evidence import Sign, Timer
+from raft_exporter.cluster.evidence import Role, Sign, Timer, WriteProbeState
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
-from raft_exporter.health.history.interruptions import Interruptions, unserved_since
+from raft_exporter.health.history.interruptions import Interruptions
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
-from raft_exporter.health.history.probed_writes import ProbedWrites, probed_writes
+from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
@@ -111,7 +111,7 @@ class Trends:
             )
         self.probes = probed_writes(state, sidecar.write_probe, now)
         leader = leadership(state, now)
-        starts = unserved_since(state, leader, now), self.probes.interrupted_since
+        starts = _unserved_since(state, leader, now), self.probes.interrupted_since
         since = min((start for start in starts if start is not None), default=None)
         self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
         self._update_members(state, leader, now)
@@ -147,3 +147,41 @@ class Trends:
             rejecting=rejecting,
         )
         self.log.update(logs, now)
+
+
+def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:
+    """Return what the write probes show. ``own`` is that of this sidecar, and None if it is off."""
+    if state.was_removed or state.identities.is_outsider:
+        return ProbedWrites()
+    reports, voters = state.reports.latest(), state.members.voters
+    probes: list[VoterProbe | None] = []
+    for peer in (voter.server.id for voter in voters):
+        if peer == state.node.id:
+            leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
+            probes.append(VoterProbe.of(own, now, leads=leads, is_out=is_out) if own else None)
+        elif peer in reports and now - reports[peer].at < state.thresholds.gone_after:
+            received = reports[peer]
+            report, probe = received.report, received.assessment.write_probe
+            leads, is_out = report.leads, report.api_down or report.sealed or report.isolated
+            probes.append(VoterProbe.of(probe, received.at, leads=leads, is_out=is_out) if probe else None)
+    return counted(probes, len(voters))
+
+
+def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
+    """Return since when no leader serves, by the evidence besides the write probes. None if one may serve.
+
+    The followers name a leader that has paused until their election timeout, which is 5 to 10 s on Vault and
+    Consul. So a leader that does not answer counts like a missing one.
+    """
+    if not state.speaks_for_cluster or state.has_just_woken(now):
+        return None
+    reported = state.reports.leader(state.thresholds, now)
+    # A server that has paused does not tell its own sidecar that it still leads.
+    last_named = state.node.leader_id if leader.exists is None else ""
+    member = state.members.get(leader.id or reported or last_named)
+    if member is None:
+        return now if leader.exists is False else None
+    is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
+    if member.detected.state is State.STALLED or is_silent:
+        return now - state.thresholds.suspect_after  # the detection has taken that long
+    return None

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import base64
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from enum import StrEnum
 from http import HTTPStatus
 from typing import ClassVar, Final, NamedTuple, TypeVar
@@ -115,7 +115,7 @@ class WriteRequest(NamedTuple):
     """The only permission that it needs."""
     requirement: str
     """What else it needs. ``doctor`` shows this if the server does not accept the request."""
-    body: object = None
+    body: Mapping[str, object] | None = None
     answer: bytes = b""
     """The beginning of that response, if the status is not enough."""
 

@@ -81,7 +81,8 @@ class ConsulAdapter(Agent):
     """A follower answers ``/v1/status/leader`` by itself."""
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
-    write_request = WriteRequest(  # no key has the index 1, so the condition fails when the entry is applied
+    # No key has the index 1, so the condition fails when the entry is applied.
+    write_request = WriteRequest(
         "PUT",
         "/v1/kv/raft-exporter/probe?cas=1",
         status=200,

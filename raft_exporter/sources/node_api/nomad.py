@@ -68,7 +68,8 @@ class NomadAdapter(Agent):
     metrics_path = "/v1/metrics"
     metrics_setting = "set telemetry.prometheus_metrics = true in Nomad's configuration"
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
-    write_request = WriteRequest(  # no variable has the index 1, so the condition fails when it is applied
+    # No variable has the index 1, so the condition fails when it is applied.
+    write_request = WriteRequest(
         "PUT",
         "/v1/var/raft-exporter/probe?cas=1",
         body={"Items": {"probe": "1"}},

@@ -28,7 +28,7 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING, TokenKeeper
-from raft_exporter.sources.node_api.write_probe import Target, WriteProbe
+from raft_exporter.sources.node_api.write_probe import ProbeTarget, WriteProbe
 from raft_exporter.sources.tls import tls_context
 
 _log = logging.getLogger(__name__)
@@ -113,7 +113,7 @@ class NodeSource(Poller):
         """
         await self._answered.wait()
         if request := class_of(self.kind).write_request:
-            await probe.run(lambda: Target(request, self.token, leader()), self._connect_as_client)
+            await probe.run(lambda: ProbeTarget(request, self.token, leader()), self._connect_as_client)
 
     async def _connect_as_client(self, patience: float) -> Api:
         self._inputs.requests += 1

@@ -161,11 +161,12 @@ class VaultAdapter(Adapter):
     whoami_path = "/v1/sys/internal/ui/mounts"
     renews_token = True
     needs_special_request = True
-    write_request = WriteRequest(  # the key does not exist
+    # The key does not exist.
+    write_request = WriteRequest(
         "DELETE",
         "/v1/cubbyhole/raft-exporter",
         status=204,
-        permission="delete on cubbyhole/raft-exporter",
+        permission="delete on the path cubbyhole/raft-exporter",
         requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
     )
     delivers = Adapter.delivers | {

@@ -60,7 +60,7 @@ class Answer(NamedTuple):
     remedy: str = ""
 
 
-class Target(NamedTuple):
+class ProbeTarget(NamedTuple):
     """Where a probe goes. The probe compares two targets to notice a new leader or a new token."""
 
     request: WriteRequest
@@ -102,7 +102,9 @@ class WriteProbe:
         self.last: Answer | None = None
         """None before the first result, and while no probe runs."""
 
-    async def run(self, target: Callable[[], Target], connect: Callable[[float], Awaitable[Api]]) -> None:
+    async def run(
+        self, target: Callable[[], ProbeTarget], connect: Callable[[float], Awaitable[Api]]
+    ) -> None:
         """Probe until cancelled. ``connect`` returns the API with a timeout in seconds."""
         try:
             await self._repeat(target, connect)
@@ -110,7 +112,9 @@ class WriteProbe:
             self.log.answered(WriteResult.CANT_TELL, self._now())
             self.last = None
 
-    async def _repeat(self, target: Callable[[], Target], connect: Callable[[float], Awaitable[Api]]) -> None:
+    async def _repeat(
+        self, target: Callable[[], ProbeTarget], connect: Callable[[float], Awaitable[Api]]
+    ) -> None:
         patience, repeated = FAILED_AFTER, 0
         while True:
             used, began = target(), self._now()
@@ -134,8 +138,8 @@ class WriteProbe:
 
     async def _probe(
         self,
-        used: Target,
-        target: Callable[[], Target],
+        used: ProbeTarget,
+        target: Callable[[], ProbeTarget],
         connect: Callable[[float], Awaitable[Api]],
         patience: float,
     ) -> Answer:
@@ -172,7 +176,7 @@ class WriteProbe:
             event(_log, level, "write probe", result=answer.result, error=answer.error)
 
 
-async def _send(target: Target, connect: Callable[[float], Awaitable[Api]]) -> Answer:
+async def _send(target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
         api = await connect(2 * _LONGEST_WAIT)  # the caller ends the request, by the observed time
@@ -183,7 +187,7 @@ async def _send(target: Target, connect: Callable[[float], Awaitable[Api]]) -> A
         return Answer(WriteResult.CANT_TELL, str(error), "the API of the server must answer first")
 
 
-def _is_new(target: Target, used: Target) -> bool:
+def _is_new(target: ProbeTarget, used: ProbeTarget) -> bool:
     return target.token is not used.token or target.leader not in {"", used.leader}
 
 

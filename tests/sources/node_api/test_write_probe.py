@@ -16,7 +16,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
-from raft_exporter.sources.node_api.write_probe import Target, WriteProbe, judged
+from raft_exporter.sources.node_api.write_probe import ProbeTarget, WriteProbe, judged
 from tests.sources.node_api.fake import PATIENCE, Node, returns, served
 
 WORKED, FAILED, CANT_TELL = WriteResult
@@ -44,7 +44,7 @@ def test_the_configuration_knows_which_systems_have_a_probe():
         ("vault", 503, "Vault is sealed", FAILED, ""),
         ("consul", 500, "Raft leader not found in server lookup mapping", FAILED, ""),
         ("nomad", 500, 'variable error: encrypt: no such key "a1" in keyring', FAILED, ""),
-        ("vault", 403, "permission denied", CANT_TELL, "delete on cubbyhole/raft-exporter"),
+        ("vault", 403, "permission denied", CANT_TELL, "delete on the path cubbyhole/raft-exporter"),
         ("consul", 403, "ACL not found", CANT_TELL, "setup --write-probe"),
         ("nomad", 500, "rpc error: ACL token expired", CANT_TELL, "the token must be valid"),
         ("vault", 429, "rate limit quota exceeded", CANT_TELL, "exempt /v1/cubbyhole/raft-exporter"),
@@ -72,7 +72,7 @@ class Server:
     """Answers each probe with ``answer``, which can be an error. With None, it never answers."""
 
     def __init__(self, answer):
-        self.answer, self.target = answer, Target(VAULT, TOKEN, "n1")
+        self.answer, self.target = answer, ProbeTarget(VAULT, TOKEN, "n1")
         self.asked_at, self.open, self.most_open = [], 0, 0
 
     async def connect(self, _):
