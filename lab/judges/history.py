@@ -119,6 +119,8 @@ class Poll:
 class History:
     writes: list[Write] = field(default_factory=list)
     """In the order of their ends."""
+    idle: list[Span] = field(default_factory=list)
+    """The times before a fault in which the writer had already stopped. They are no part of its pause."""
     steps: list[Step] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)

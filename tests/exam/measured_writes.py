@@ -8,6 +8,7 @@ from itertools import pairwise
 
 from lab.faults import frozen, powered_off
 from lab.judges import judge
+from lab.judges.history import Span
 from lab.waiting import require, within
 from tests.exam import faults
 from tests.exam.examination import names
@@ -38,8 +39,10 @@ def _expect_page(exam, since, seconds):
 @contextmanager
 def _idle(exam):
     """Stop the writer, so that the sidecars are the only clients."""
+    began = time.time()
     exam.writer.close()
     time.sleep(_LAST_WRITES)
+    exam.history.idle.append(Span("", began, time.time()))
     try:
         yield
     finally:

@@ -27,7 +27,11 @@ def mistakes(report, history):
     # If all hosts were replaced, the report begins later, and claims nothing about the time before.
     start = _unix_time(re.search(r"(?m)^From (.*?) to ", report)[1])
     covered = union(
-        [(-inf, start), *((began - RESOLUTION, ended + RESOLUTION) for began, ended, _ in listed)]
+        [
+            (-inf, start),
+            *((each.began - RESOLUTION, each.ended) for each in history.idle),
+            *((began - RESOLUTION, ended + RESOLUTION) for began, ended, _ in listed),
+        ]
     )
     for pause in history.blocked():
         if pause.ended - pause.began > _LONG_PAUSE and (
