@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
 from raft_exporter.health.checks.leader import PROBES_FAIL
+from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.verdict.write_history import WriteHistory, impact
 from raft_exporter.views.failed_writes import FailedWrites
@@ -48,6 +49,11 @@ def test_the_last_message_has_the_measured_duration():
     sidecars.results = {}
     texts = {story.health.published.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
     assert texts == {"Writes work again, after 2 min 33 s. All voters work."}
+
+
+@pytest.mark.parametrize(("seconds", "text"), [(7.2, "8 s"), (120, "2 min 0 s"), (7_530, "2 h 5 min")])
+def test_a_measured_duration_has_its_two_largest_units(seconds, text):
+    assert exactly(seconds) == text
 
 
 @pytest.mark.parametrize(

@@ -22,6 +22,8 @@ from raft_exporter.cluster.evidence import (
     Server,
     Suffrage,
     UnverifiedProblem,
+    WriteProbeState,
+    WriteResult,
 )
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
@@ -93,6 +95,7 @@ REPORT = Report(
         restart_time=300.0,
         expected_voters=3,
         departed=("n4",),
+        write_probe=WriteProbeState(WriteResult.FAILED, 3.5, 8.5, is_only_slow=True),
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -200,6 +203,12 @@ BODY = {
         "restart_time_seconds": 300.0,
         "expected_voters": 3,
         "departed": ["n4"],
+        "write_probe": {
+            "result": "failed",
+            "lasted_seconds": 3.5,
+            "worked_seconds": 8.5,
+            "is_only_slow": True,
+        },
     },
     "roster": {
         "size": 3,
@@ -348,6 +357,10 @@ INVALID = {
                 {"id": f"n{number}", "address": "", "suffrage": "voter"} for number in range(MAX_ENTRIES + 1)
             ]
         },
+    ],
+    "assessment": [
+        BODY["assessment"] | {"write_probe": probe}
+        for probe in ({}, {"result": "fine"}, {"result": "failed", "lasted_seconds": -1})
     ],
     "node": [{"id": "n\x00"}, {"id": "n1", "isolated": 1}],
 }
