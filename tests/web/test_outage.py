@@ -6,6 +6,7 @@ from playwright.sync_api import expect
 
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST
+from raft_exporter.views.failed_writes import FailedWrites
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, set_visibility
 from tests.web.fake_sidecar import cluster, member, offline_check
 
@@ -137,3 +138,24 @@ def test_a_voter_that_the_quorum_needs_does_not_say_that_it_is_lost(show):
 @pytest.mark.parametrize("view", [AT_RISK, DOUBT, BLOCKED], ids=["risk", "doubt", "blocked"])
 def test_each_effect_fits_all_widths_and_is_accessible(view, show):
     assert appearance_faults(show(view)[1].page) == []
+
+
+def with_failed_writes(view, through, **health):
+    return replace(view, health=replace(view.health, failed_writes=FailedWrites(through, 95.0), **health))
+
+
+def test_a_sidecar_that_is_alone_shows_what_its_write_probe_proves(show):
+    _, status_page = show(with_failed_writes(DOUBT, "n1", alone=True))
+    page = status_page.page
+    expect(page).to_have_title("✕ Writes through n1 fail: Raft cluster")
+    expect(page.locator("#writes")).to_have_text("failing")
+    expect(page.locator("#commits")).to_contain_text("Writes through n1 have failed since ")
+
+
+def test_failing_write_probes_are_no_good_news_before_a_check_has_found_the_cause(show):
+    view = with_failed_writes(
+        HEALTHY, "most servers", writes=False, status="critical", effect="writes_blocked"
+    )
+    page = show(view)[1].page
+    expect(page.locator("main")).to_contain_text("Writes through most servers fail.")
+    expect(page.locator("main")).not_to_contain_text("No problems")
