@@ -9,6 +9,7 @@ from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.verdict.write_history import WriteHistory, impact
 from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import unanswered, unreachable
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
@@ -209,6 +210,7 @@ def test_a_power_failure_has_one_start_although_the_hosts_return_sealed():
     sidecars.dead, sidecars.stopped, sidecars.leader = {"n1", "n3"}, {"n1", "n3"}, ""
     health = sidecars.run(100).view("n2").health
     assert (health.effect, health.failed_writes) == ("unknown", FailedWrites("n2", 99.5))
+    assert next(problem_texts(health)).text == "Writes through n2 have failed for 1m40s."
     for node in ("n1", "n3"):
         sidecars.restart(node, store=True).evidence[node] = [StatusLost(sealed=True)]
     for node in sidecars.run(40).stories:
