@@ -84,7 +84,7 @@ def test_the_checks_are_shown_also_if_the_request_for_the_problems_fails(request
 
 @pytest.mark.parametrize("adapter", SYSTEMS.values(), ids=list(SYSTEMS))
 def test_the_table_of_systems_is_complete(adapter):
-    lines = PAGE.partition("## Tokens and telemetry")[2].splitlines()
+    lines = PAGE.partition("## Tokens and telemetry")[2].partition("\n## ")[0].splitlines()
     (row,) = [line for line in lines if line.startswith(f"| {', '.join(adapter.names)} |")]
     cells = [cell.strip() for cell in row.strip("|").split("|")]
     assert len(cells) == 3

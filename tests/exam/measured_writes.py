@@ -5,6 +5,7 @@ import shutil
 import time
 from contextlib import ExitStack, contextmanager
 from itertools import pairwise
+from math import inf
 
 from lab.faults import frozen, powered_off
 from lab.judges import judge
@@ -227,7 +228,9 @@ def _measured(exam, what, *impaired):
 
 
 def _last_message(exam, since):
-    texts = (each.resolution for each in exam.history.heard if each.at > since and not each.firing)
+    """Find the duration at the end of a page that began after ``since``."""
+    paged = min((each.notified for each in _pages(exam, since)), default=inf)
+    texts = (each.resolution for each in exam.history.heard if each.at > paged and not each.firing)
     return re.search(r"Writes work again, after ([^.]+)\.", " ".join(texts))
 
 

@@ -18,6 +18,7 @@ NOT_COMPARED = {
         "raft_exporter_",
         "raft_peer_probe",
         "raft_peer_override",
+        "raft_write_probe",
     ),
     "It is a verdict, which the other rules judge.": (
         "raft_cluster_alert",
@@ -36,6 +37,7 @@ NOT_COMPARED = {
         "raft_peer_flapping",
         "raft_peer_transitions_total",
     ),
+    "The steps that measure an outage compare it with the writer.": ("raft_cluster_writes_blocked",),
     "It repeats a compared metric for the rules.": (
         "raft_cluster_peer",
         "raft_cluster_share",

@@ -42,7 +42,7 @@ _SLOW_ANSWER: Final = 2.0
 
 
 _FAILOVER: Final = 40.0
-"""Seconds for which the write probes can fail without a page. A failover of Vault can take about 30 s."""
+"""Seconds for which the write probes can fail without a page. A failover can take about 30 s."""
 _TAKES_OVER: Final = 20.0
 """Seconds that a leader gets for its first write. Beside a frozen predecessor, it can need 15 s."""
 
@@ -208,7 +208,7 @@ _NO_COMMITS: Final = Cause(
 PROBES_FAIL: Final = Cause(
     "probes_fail",
     "Run raft-exporter doctor on {member} and on a follower: it shows the error of the write probe, and the "
-    "server log. Repair that before you restart a server.",
+    "server log. Do not restart a server without knowing the cause.",
     "The write probes fail, although {member} is the leader.",
     effect="Writes are blocked.",
     urgent=False,  # the cause is unknown, so a restart may be wrong
@@ -242,7 +242,7 @@ def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
 def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
     """Yield the leader if the write probes fail for longer than a failover, and no other page says why.
 
-    For example, a Nomad that has lost its encryption key has a healthy Raft, and refuses the writes. After
+    For example, a server that has lost its encryption key has a healthy Raft, and refuses the writes. After
     an election or another outage, the leader first gets time to take over. Otherwise, the last second of a
     long outage would page again.
     """

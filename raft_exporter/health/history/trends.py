@@ -47,6 +47,10 @@ class Growth:
             self._times.popleft()
         return len(self._times)
 
+    def forget(self) -> None:
+        """Count only later growth."""
+        self._times.clear()
+
 
 class Trends:
     """All trends of one cluster, as of the last :meth:`update`."""
@@ -114,6 +118,8 @@ class Trends:
         starts = _unserved_since(state, leader, now), self.probes.interrupted_since
         since = min((start for start in starts if start is not None), default=None)
         self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
+        if self.interruptions.recurring_since is not None:
+            self._leader_changes.forget()  # that page tells of them, so no ticket follows it
         self._update_members(state, leader, now)
 
     def _update_members(self, state: ClusterState, leader: Leadership, now: float) -> None:
@@ -170,8 +176,8 @@ def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) 
 def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
     """Return since when no leader serves, by the evidence besides the write probes. None if one may serve.
 
-    The followers name a leader that has paused until their election timeout, which is 5 to 10 s on Vault and
-    Consul. So a leader that does not answer counts like a missing one.
+    The followers name a leader that has paused until their election timeout, which can be 10 s. So a leader
+    that does not answer counts like a missing one.
     """
     if not state.speaks_for_cluster or state.has_just_woken(now):
         return None

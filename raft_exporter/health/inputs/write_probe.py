@@ -18,7 +18,7 @@ SLOW_AFTER: Final = 2.0
 FAILED_AFTER: Final = 5.0
 """Seconds after which an open probe has failed."""
 BRIEF_REFUSAL: Final = 10.0
-"""Seconds for which a server can refuse a valid token. Consul and Nomad do so while they take over."""
+"""Seconds for which a server can refuse a valid token. Some do so while they become the leader."""
 
 
 class WriteProbeLog:

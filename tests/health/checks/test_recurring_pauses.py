@@ -59,6 +59,12 @@ def test_the_page_stays_between_the_pauses_and_forbids_restarts_although_writes_
 
 
 @pytest.mark.slow
+def test_no_ticket_about_the_same_leader_changes_follows_the_page():
+    sidecars = pause(Pausing(), 7, replaced=True).run(70)
+    assert sidecars.statuses() == {"ok"}
+
+
+@pytest.mark.slow
 def test_a_pause_that_lasts_becomes_an_ordinary_outage():
     sidecars = pause(Pausing(), 5, replaced=True)
     sidecars.leader = ""

@@ -296,7 +296,7 @@ def test_a_voter_that_only_refuses_is_unused_once_it_is_known_whether_writes_wor
     sidecars.block("n3")
     story = sidecars.run(5)["n1"]
     story.take(unreachable("n2"))
-    verdict = replace(story.health.verdict(story.table, story.now), writes=writes)
+    verdict = replace(story.health.verdict(story.table, story.now), writes=writes, inferred_writes=writes)
     assert restart_advice(story.table, story.health, "n3", story.now, verdict).safe is safe
 
 
@@ -392,10 +392,10 @@ def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):
     sidecars = Sidecars(size)
     for leader in leaders * 3:
         elect(sidecars, leader, after=3, lasts=2)
-    assert sidecars.statuses() == {"unknown"}
+    assert sidecars.statuses() == {"critical"}
     assert exported(sidecars["n2"]) == {"no_leader"}
-    assert sidecars["n2"].health.published.series["no_leader", ""].problem.cause.name == "short_lived"
-    assert sidecars.run(4).statuses() <= {"ok", "warning"}
+    assert sidecars["n2"].health.published.series["no_leader", ""].problem.cause.name == "recurring"
+    assert sidecars.run(4).statuses() == {"critical"}  # the next pause may still come
 
 
 @pytest.mark.parametrize(("after", "lasts"), [(3, 8), (0.5, 2)])
