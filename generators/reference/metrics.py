@@ -150,7 +150,7 @@ def markdown() -> str:
         "- **Availability:** the median ignores a sidecar that is only cut off. The two `and` lines omit",
         "  a sidecar that is down, or has just returned. Time in which no probe can tell does not count.",
         "  [The dashboards](dashboards.md#availability) also work without the",
-        "  [write probe](configuration.md#node). On VictoriaMetrics, allow 200,000 points in a subquery.",
+        "  [write probe](systems.md#the-write-probe). On VictoriaMetrics, allow 200,000 points in a subquery.",
         "",
         "## Reference",
         "",
