@@ -10,9 +10,12 @@ import asyncio
 import logging
 import re
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from http import HTTPStatus
 from math import ceil
 from typing import Final, NamedTuple
+
+import msgspec
 
 from raft_exporter.cluster.evidence import WriteResult
 from raft_exporter.cluster.histogram import Histogram
@@ -72,7 +75,7 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
     """Return what a response means. Only an error of the server is a failure, and not a refusal."""
     if answer.status == request.status and answer.body.startswith(request.answer):
         return Answer(WriteResult.WORKED)
-    text = answer.body[: 16 * _MAX_ERROR].decode(errors="replace")
+    text = _error_text(answer.body)
     text = text.replace(token.reveal(), "***") if token else text
     words = one_line(" ".join(text.split())[:_MAX_ERROR])
     error = f"status {answer.status}{words and ': '}{words}"
@@ -88,6 +91,14 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
     else:
         return Answer(WriteResult.FAILED, error)
     return Answer(WriteResult.CANT_TELL, error, remedy)
+
+
+def _error_text(body: bytes) -> str:
+    """Vault and OpenBao wrap their errors in JSON. The other systems send plain text."""
+    text = body[: 16 * _MAX_ERROR].decode(errors="replace")
+    with suppress(msgspec.DecodeError, KeyError):
+        return " ".join(msgspec.json.decode(text, type=dict[str, list[str]])["errors"])
+    return text
 
 
 class WriteProbe:

@@ -63,6 +63,13 @@ def test_only_an_error_of_the_server_is_a_failure(system, status, body, result, 
     assert found.error == ("" if result is WORKED else f"status {status}{body and ': '}{body}")
 
 
+def test_the_error_of_vault_is_shown_without_its_json():
+    body = r'{"errors":["1 error occurred:\n\t* permission denied\n\n"]}'
+    assert (
+        judged(VAULT, answer(403, body), TOKEN).error == "status 403: 1 error occurred: * permission denied"
+    )
+
+
 def test_the_error_is_one_short_line_without_the_token():
     error = judged(VAULT, answer(500, f"{'x' * 180}\n\x1b[2J hvs.secret {'y' * 9999}"), TOKEN).error
     assert error == f"status 500: {'x' * 180} \\x1b[2J *** {'y' * 10}"
