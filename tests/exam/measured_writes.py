@@ -128,7 +128,7 @@ def probe_forbidden(exam):
     exam.say("remove the permission of the write probe")
     with cluster.without_write_permission():
         time.sleep(45)
-        if "setup --write-probe" not in exam.command(exam.follower(), "doctor").stdout:
+        if "setup --write-probe" not in " ".join(exam.command(exam.follower(), "doctor").stdout.split()):
             exam.complain("doctor does not name the remedy")
         leader = cluster.leader()  # without a leader, even a forbidden probe fails
         with exam.away(leader):
