@@ -486,6 +486,11 @@ class WriteProbeState(Struct, frozen=True):
     is_only_slow: bool = False
     """The only failure is an open probe that has taken seconds, and may still work."""
 
+    @property
+    def has_failed(self) -> bool:
+        """Whether a probe has really failed, and is not just slow."""
+        return self.result is WriteResult.FAILED and not self.is_only_slow
+
 
 ASSESSMENT_KEYS: Final = {"abstains": "blind", "cant_tell": "unsure", "cant_tell_members": "unseen"}
 """The released names of fields, in reports and in evidence files."""

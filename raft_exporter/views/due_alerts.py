@@ -7,10 +7,9 @@ was really delivered.
 
 from __future__ import annotations
 
-from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from raft_exporter.health.alerts.prometheus_series import GROUP_WAIT, OUTAGE_HELD
@@ -20,7 +19,7 @@ from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.inhibition import is_covered
 from raft_exporter.health.verdict.write_history import Span, union, without
-from raft_exporter.views.periods import Period, pause_at
+from raft_exporter.views.periods import Period, overlapping, pause_at
 
 _SAME_SCRAPE: Final = 5.0
 """Seconds by which an alert can precede the one that inhibits it, and still reach Alertmanager with it."""
@@ -56,17 +55,12 @@ def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float)
         covers = (each for other, same in by_key.items() if is_covered(key, other) for each in same)
         inhibited = union((each.at - _SAME_SCRAPE, each.end + OUTAGE_HELD) for each in covers)
         for alert in alerts:
-            free = without([(alert.at, max(alert.end, alert.at + 1))], _near(inhibited, alert))
+            near = overlapping(inhibited, alert.at, alert.end + 1)
+            free = without([(alert.at, max(alert.end, alert.at + 1))], near)
             sent = (start for start, end in free if alert.pages or end - start >= GROUP_WAIT or end >= until)
             if (at := next(sent, None)) is not None:
                 due.append(alert._replace(at=at))
     return sorted(due, key=attrgetter("at"))
-
-
-def _near(spans: Sequence[Span], alert: DueAlert) -> Sequence[Span]:
-    """Return the sorted spans that can overlap an alert, so that the time stays linear in a long report."""
-    first = bisect_left(spans, alert.at, key=itemgetter(1))
-    return spans[first : bisect_right(spans, alert.end + 1, key=itemgetter(0))]
 
 
 def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueAlert]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import WriteResult
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.isolation import own_name
 from raft_exporter.health.checks.leader import RECURRING
@@ -27,7 +26,7 @@ def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -
     own = health.sidecar.write_probe
     if verdict.probes.failing_since is not None:
         through, since = "most servers", verdict.probes.failing_since
-    elif verdict.alone and own and own.result is WriteResult.FAILED and not own.is_only_slow:
+    elif verdict.alone and own and own.has_failed:
         through, since = own_name(state), verdict.vote.now - own.lasted
     else:
         return None

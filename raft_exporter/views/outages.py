@@ -4,11 +4,12 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
-from operator import attrgetter, itemgetter
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from raft_exporter.health.verdict.write_history import MAX_GAP, Impact, Span, union
 from raft_exporter.views.due_alerts import DueAlert
+from raft_exporter.views.periods import overlapping
 from raft_exporter.views.times import duration, local_time
 
 _EDGES: Final = 2 * MAX_GAP
@@ -59,13 +60,9 @@ def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[Outage]:
     for start, end in union([*pauses, *paged]):
         first = bisect_left(pages, start, key=attrgetter("at"))
         due = pages[first : bisect_right(pages, end, key=attrgetter("at"))]
-        if own := _within(pauses, start, end):
-            groups.append(Outage(own, _within(found.blocked, start, end), due))
+        if own := overlapping(pauses, start, end):
+            groups.append(Outage(own, overlapping(found.blocked, start, end), due))
     return sorted(groups, key=lambda each: (bool(each.proven or each.pages), each.seconds), reverse=True)
-
-
-def _within(spans: Sequence[Span], start: float, end: float) -> Sequence[Span]:
-    return spans[bisect_left(spans, start, key=itemgetter(0)) : bisect_right(spans, end, key=itemgetter(0))]
 
 
 def _length(spans: Sequence[Span]) -> float:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from operator import attrgetter, itemgetter
@@ -33,6 +33,11 @@ def pause_at(pauses: Sequence[Span], at: float) -> Span | None:
     """Return the one of these sorted spans that contains a Unix time, or None."""
     position = bisect_right(pauses, at, key=itemgetter(0))
     return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
+
+
+def overlapping(spans: Sequence[Span], start: float, end: float) -> Sequence[Span]:
+    """Return the sorted spans that overlap a time. Bisection keeps a long report fast."""
+    return spans[bisect_left(spans, start, key=itemgetter(1)) : bisect_right(spans, end, key=itemgetter(0))]
 
 
 def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:

@@ -32,7 +32,7 @@ def write_probe_checks(
 
 def _result(probe: WriteProbe, now: float) -> Check:
     present, last = probe.log.state(now), probe.last
-    if present.result is WriteResult.FAILED and not present.is_only_slow:
+    if present.has_failed:
         error = last.error if last and last.result is WriteResult.FAILED else "no answer"
         return Check(_NAME, False, f"has failed for {duration(present.lasted)}: {error}", _SEE_STATUS)
     if last is None:

@@ -66,7 +66,7 @@ def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
         return ProbedWrites()
     working = [probe for probe in probes if probe.state.result is WriteResult.WORKED]
     troubled = [probe for probe in probes if probe.state.result is WriteResult.FAILED]
-    failing = [probe for probe in troubled if not probe.state.is_only_slow]
+    failing = [probe for probe in troubled if probe.state.has_failed]
     abstentions = len(reported) - len(working) - len(troubled)
     last_success = max((probe.worked_at or probe.since for probe in working), default=None)
     return ProbedWrites(
