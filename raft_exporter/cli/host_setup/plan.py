@@ -102,7 +102,7 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
 
 
 def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
-    """Return the plan for a sidecar that has a configuration. That can only get the write probe's key."""
+    """Return the plan for a sidecar that has a configuration. In it, only the write probe can change."""
     api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")

@@ -41,7 +41,7 @@ class ServerSystem(ABC):
     revoke: str
     """The command that revokes a token, without the accessor."""
     write_request: WriteRequest
-    """That of the write probe."""
+    """The request of the write probe."""
     probe_cost = ""
     """A sentence about what the write probe costs on this system, besides its Raft entries."""
 

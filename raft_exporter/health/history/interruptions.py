@@ -23,7 +23,7 @@ _MARGIN: Final = 2
 _SHARE: Final = 0.25
 """The share of the time that the interruptions must take, apart from the longest one."""
 _CALM: Final = 60.0
-"""Seconds without an interruption after which they no longer recur."""
+"""Seconds without an interruption after which the page ends."""
 
 
 class Interruptions:

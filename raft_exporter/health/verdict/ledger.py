@@ -47,7 +47,7 @@ class Ledger:
         return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
 
     def last_fired(self, matches: Callable[[Problem], bool], now: float) -> float:
-        """Return when a problem that ``matches`` last fired. ``NEVER`` if the ledger no longer has one."""
+        """Return when a problem that ``matches`` last fired. ``NEVER`` if the ledger has none."""
         if any(map(matches, self.fired.values())):
             return now
         return max(

@@ -102,7 +102,7 @@ from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 _SERVED_PAUSE: Final = 5
 """Turns between two requests to the active node for the members. They show whether it serves clients."""
 _PROBED_PAUSE: Final = 15
-"""The same while the write probe shows that. The requests then only find members that have joined."""
+"""Turns between those requests while the write probe works. They are then only needed to find new members."""
 _LOGS_PAUSE: Final = 5
 """Turns between two requests for the logs of the members, if not all of their sidecars report them."""
 _OPINION_PAUSE: Final = 10
@@ -161,7 +161,7 @@ class VaultAdapter(Adapter):
     whoami_path = "/v1/sys/internal/ui/mounts"
     renews_token = True
     needs_special_request = True
-    # The key does not exist.
+    # The key does not exist, so deleting it changes no data.
     write_request = WriteRequest(
         "DELETE",
         "/v1/cubbyhole/raft-exporter",
