@@ -131,6 +131,8 @@ class NodeStatus(Struct, frozen=True, tag=True):
     contact with the leader, None on the leader. ``heartbeats`` means that the same source reports heartbeats:
     while it is up, missing heartbeats count. Otherwise, :class:`TelemetryHeard` decides.
     ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
+    ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have to
+    become active, and that can fail.
     ``applying_for`` is the number of seconds for which the state machine has been in one call.
     """
 
@@ -151,6 +153,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     forgeable: bool = False
     still_active: bool = False
     applying_for: float = 0.0
+    standby: bool = False
 
     @property
     def log_index(self) -> int | None:
@@ -550,8 +553,9 @@ class Report(Struct, frozen=True, tag=True):
 
     ``configuration`` is the Raft configuration of that node. ``heartbeat_timeout`` is its HeartbeatTimeout,
     at most one second. None means that it is the same as here. ``checks`` are its active health checks, each
-    with the member that it is about. ``leads``: that node is the leader. ``muted`` are the members with an
-    override that only that sidecar has, each with the seconds until it ends. ``has_leader``: that node leads
+    with the member that it is about. ``leads``: that node is the leader, and no standby. ``muted`` are the
+    members with an override that only that sidecar has, each with the seconds until it ends.
+    ``has_leader``: that node leads
     or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
     ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
     ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and

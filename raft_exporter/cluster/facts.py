@@ -46,6 +46,8 @@ class MemberEvidence(Struct):
     """The unanswered probe is a Raft probe."""
     main_loop_stopped: bool = False
     """Its telemetry continues without a sign of the main loop. Only its own sidecar knows this."""
+    stalled_since: float = NEVER
+    """Since when its main loop hangs. Only proof ends that: see ``Member._end_stall``."""
     unanswered: int = 0
     """Probes in a row that timed out."""
     bad_answers: int = 0
@@ -246,11 +248,14 @@ class Facts:
 
     @cached_property
     def main_loop_hangs(self) -> bool:
-        """It hangs, and the unanswered probe asked its main loop. Or its telemetry shows it."""
+        """Its main loop answers no probe, or its telemetry shows that it hangs, or it has not worked since.
+
+        The last case matters when the source of the evidence fails too. For example, the API of a server
+        with a hung disk stops answering after a few minutes, while its Raft port still accepts connections.
+        """
         e = self.evidence
         answered_at = max(e.main_loop_at, e.reported_main_loop_at)
-        # Without a port, no probe shows that it still hangs when its own sidecar is gone.
-        is_shown = e.main_loop_stopped or (e.portless and self.previous.reason is Reason.MAIN_LOOP_SILENT)
+        is_shown = e.main_loop_stopped or e.stalled_since > NEVER
         stopped = is_shown and NEVER < answered_at <= self._now - self._limits.suspect_after
         return stopped or (self.hangs and e.asks_main_loop)
 

@@ -90,7 +90,7 @@ def _exists(state: ClusterState, now: float) -> bool | None:
     node, status = state.node, state.recent_status(now)
     if status is None:
         return None
-    if now - node.leader_heartbeat_at < state.thresholds.suspect_after:
+    if now - node.leader_heartbeat_at < state.thresholds.suspect_after and not node.finds_no_active:
         return True
     if status.leader_id is not None or node.role is Role.CANDIDATE:
         return False

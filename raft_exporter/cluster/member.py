@@ -410,6 +410,10 @@ class Member:
         known.reported_main_loop_at = max(known.reported_main_loop_at, reports.reported_main_loop_at)
         if known.portless and not self._awaits(heartbeats):
             known.contact_at = max(known.contact_at, known.reported_at)  # it has no other contact
+        # Without a port to probe, only its own sidecar sees the process end.
+        if known.portless:
+            self._refused_at = max(self._refused_at, reports.reported_closed_at)
+        self._end_stall()
         evidence = replace(
             known,
             heartbeat_at=known.heartbeat_at + heartbeats.lag,
@@ -426,6 +430,9 @@ class Member:
             reported_missing=reports.reported_missing,
         )
         before, self.detected = self.detected, detect(evidence, thresholds, self.detected, now)
+        has_stopped = self.detected.reason is Reason.MAIN_LOOP_SILENT and self.main_loop_heard_at > NEVER
+        if has_stopped and known.stalled_since == NEVER:
+            known.stalled_since = now
         if self.detected.state is before.state:
             return None
         self.is_replaced &= self.detected.state is not State.ONLINE
@@ -440,6 +447,18 @@ class Member:
         elif self.detected.state is State.ONLINE and now - self._left_at >= thresholds.unit:
             self.returned_at = now
         return Transition(self.server, before, self.detected, evidence)
+
+    def _end_stall(self) -> None:
+        """Forget that its main loop hung, if it has worked since, the log has changed, or the process is new.
+
+        Missing evidence ends no stall, and neither does a process that is only stopped.
+        """
+        known = self.evidence
+        has_worked = max(self.main_loop_heard_at, self.log_changed_at) > known.stalled_since
+        ended_at = max(self._refused_at, self.moved_at)
+        is_new_process = known.stalled_since < ended_at < self.heard_at
+        if has_worked or is_new_process:
+            known.stalled_since = NEVER
 
     def report(
         self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource, reported_at: float = NEVER
@@ -522,6 +541,11 @@ class Member:
     def main_loop_heard_at(self) -> float:
         """The last answer of its main loop to any sidecar."""
         return max(self.evidence.main_loop_at, self.evidence.reported_main_loop_at)
+
+    @property
+    def heard_at(self) -> float:
+        """The last contact of any sidecar with its process."""
+        return max(self.evidence.contact_at, self.evidence.reported_at)
 
     @property
     def speaks_raft(self) -> bool:

@@ -152,6 +152,19 @@ class Node:
         return bool(self.leader_id or self.leader_address)
 
     @property
+    def is_standby(self) -> bool:
+        """Whether its last status said that it serves no writes by itself, whatever its Raft role is."""
+        return self.status is not None and self.status.standby
+
+    @property
+    def finds_no_active(self) -> bool:
+        """Whether it is a standby that reaches no active server.
+
+        It can still get heartbeats, from a Raft leader that fails to become active. They serve no client.
+        """
+        return self.status is not None and self.status.standby and self.status.leader_id == ""
+
+    @property
     def leader_term(self) -> int | None:
         """The term of the last known leader."""
         return self._last_leader_term

@@ -18,11 +18,6 @@ _MAIN_LOOP_GAP: Final = 22.0
 """The longest gaps of a source that works, in seconds: the autopilot, and two intervals of the metrics."""
 
 
-def heard_at(member: Member) -> float:
-    """Return the last contact of any sidecar with a member."""
-    return max(member.evidence.contact_at, member.evidence.reported_at)
-
-
 def term(state: ClusterState, member: Member, at: float) -> int | None:
     """Return the term that a member had at the time ``at``."""
     if member.term is None or at - member.term_at >= state.thresholds.gone_after:
@@ -43,16 +38,16 @@ def main_loop_silence(member: Member, now: float) -> float | None:
     known = member.evidence
     is_silent = member.hangs or known.unanswered > 0
     if known.main_loop_at > NEVER:
-        is_current = is_silent or heard_at(member) - known.main_loop_at < _MAIN_LOOP_GAP
+        is_current = is_silent or member.heard_at - known.main_loop_at < _MAIN_LOOP_GAP
         return age(known.main_loop_at, now) if is_current else None
     is_asked = member.probes[ProbeKind.RAFT].total > 0 and known.opaque_at == known.vouched_at == NEVER
-    return now - known.armed_at if is_asked and (is_silent or heard_at(member) == NEVER) else None
+    return now - known.armed_at if is_asked and (is_silent or member.heard_at == NEVER) else None
 
 
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:
     """Return the seconds since the last heartbeat between this node and a member."""
     at = member.evidence.heartbeat_at
-    is_current = state.heartbeat_source(now).up or heard_at(member) - at < _election_time(state)
+    is_current = state.heartbeat_source(now).up or member.heard_at - at < _election_time(state)
     return age(at, now) if is_current else None
 
 
@@ -65,7 +60,7 @@ def leader_silence(state: ClusterState, now: float) -> float | None:
     if node.role is Role.LEADER:
         return main_loop_silence(own, now) if own and own.evidence.main_loop_at > NEVER else None
     if status is None:
-        had_leader_at = heard_at(own) if own and not own.hangs else NEVER
+        had_leader_at = own.heard_at if own and not own.hangs else NEVER
     elif status.last_contact is not None and node.has_leader:
         had_leader_at = NEVER
     else:

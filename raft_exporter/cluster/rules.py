@@ -83,7 +83,8 @@ RULES: Final = (
         State.STALLED,
         Reason.MAIN_LOOP_SILENT,
         lambda f: f.contact is not Contact.NONE and f.main_loop_hangs,
-        "Its main loop hangs, but a sidecar had contact with its process within 2 T.",
+        "Its main loop hangs, but a sidecar had contact with its process within 2 T. "
+        "The hang lasts until the main loop works, the log changes, or the process is new.",
     ),
     Rule(
         State.ONLINE,

@@ -228,7 +228,7 @@ class ClusterState:
             heartbeat_timeout=self.thresholds.unit,
             configuration=self._named_configuration(),
             checks=checks,
-            leads=self.role(now) is Role.LEADER,
+            leads=self.role(now) is Role.LEADER and not self.node.is_standby,
             follows=self.role(now) in {Role.FOLLOWER, Role.CANDIDATE},
             log=self._own_log(now),
             has_leader=self._has_leader(now),
@@ -554,6 +554,8 @@ class ClusterState:
 
     def _take_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
+        if status.standby and status.role is Role.LEADER:  # no other server can be active meanwhile
+            status = replace(status, leader_id="", leader_address="")
         node, before = self.node, self.node.status
         node.add_status(status, at)
         if status.leader_id == "" and before is not None and before.leader_id is None:
@@ -604,7 +606,7 @@ class ClusterState:
         leader = self.members.get(node.leader_id)
         if node.role is Role.FOLLOWER and not (leader and leader.may_be_succeeded(self.thresholds, at)):
             self._add_leader_contact(at, forgeable=heard.forgeable)
-            if not node.leader_id:
+            if not node.leader_id and not node.finds_no_active:
                 node.leader_contact_at = max(node.leader_contact_at, at)
 
     def _add_leader_contact(self, at: float, *, forgeable: bool) -> None:

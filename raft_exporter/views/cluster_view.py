@@ -506,7 +506,7 @@ def _is_up(state: ClusterState, now: float) -> bool:
 def member_view(state: ClusterState, peer: str, name: str, now: float, wall: float) -> MemberView:
     """Return the view of the member with this id and name."""
     member, override = state.members[peer], state.overrides.get(peer)
-    detected, evidence, heard_at = member.detected, member.evidence, readings.heard_at(member)
+    detected, evidence, heard_at = member.detected, member.evidence, member.heard_at
     heard_at = max(heard_at, evidence.opaque_at)  # a process that closes the probes may still store entries
     is_away = detected.state is State.OFFLINE or detected.reason is Reason.ISOLATED
     return MemberView(

@@ -7,7 +7,7 @@ from typing import Final
 
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import MEANINGS
@@ -51,6 +51,13 @@ FROZEN: Final = Cause(
     f"Run raft-exporter doctor on {{member}}, and check {_HANG}. Then restart {{it}} {IF_SAFE}.",
     "{member} {is} hung.",
 )
+STOPPED_AFTER_STALL: Final = Cause(
+    "stopped_after_stall",
+    "Keep {member} stopped until {its} disk works: run raft-exporter doctor there. A killed process can "
+    "remain while it waits for the disk. {start_if_down}",
+    "{member} had stalled, and {is} down.",
+)
+"""The step for a stalled leader is to kill it, and to keep it stopped. The next page must not undo that."""
 MAY_LEAD: Final = Cause(
     "may_lead",
     "Try a write. If it hangs and the log on {member} shows that it is the leader, run kill -9 on that "
@@ -149,7 +156,7 @@ OBSERVED: Final = (*BY_SIGN.values(), API_EXPIRED)
 
 OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
-    *(MAY_LEAD, FIREWALL, REPLACED, *OBSERVED),
+    *(MAY_LEAD, FIREWALL, REPLACED, STOPPED_AFTER_STALL, *OBSERVED),
 )
 """The results of :func:`why_offline`."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
@@ -196,9 +203,8 @@ def why_offline(seen: CheckInput, peer: str) -> Cause | None:
         stranger = state.identities.strangers.get(peer)
         return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
     cause = observed(seen, peer) or _by_probe(seen, peer)
-    return (
-        REPLACED if cause in {None, REFUSED, HOST_SILENT, UNRESOLVED} and _is_replaced(seen, peer) else cause
-    )
+    may_be_gone = cause in {None, REFUSED, STOPPED_AFTER_STALL, HOST_SILENT, UNRESOLVED}
+    return REPLACED if may_be_gone and _is_replaced(seen, peer) else cause
 
 
 def _is_replaced(seen: CheckInput, peer: str) -> bool:
@@ -224,7 +230,19 @@ def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
         return FIREWALL
     if member.evidence.portless and member.detected.reason is Reason.SILENT_FOR_ALL:
         return None  # heartbeats also stop if the host is up
-    return _BY_REASON.get(member.detected.reason)
+    return by_reason(seen, peer)
+
+
+def by_reason(seen: CheckInput, peer: str) -> Cause | None:
+    """Return the cause that the reason for a member's state suggests.
+
+    A process that ends or freezes after a stall needs another step than a restart. A main loop also pauses
+    during a normal shutdown, so the stall must have lasted as long as the detection of a dead host takes.
+    """
+    member = seen.state.members[peer]
+    cause, stalled_since = _BY_REASON.get(member.detected.reason), member.evidence.stalled_since
+    had_stalled = NEVER < stalled_since <= member.heard_at - seen.state.thresholds.gone_after
+    return STOPPED_AFTER_STALL if had_stalled and cause in {REFUSED, FROZEN} else cause
 
 
 def new_address(seen: CheckInput, peer: str) -> str:
@@ -300,7 +318,8 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
         return None if member.removed else why_behind(seen, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
         cause = why_offline(seen, peer)
-        return FULL_DISK if cause is REFUSED and peer in seen.faults.full_disk else cause
+        is_down = cause in {REFUSED, STOPPED_AFTER_STALL}
+        return FULL_DISK if is_down and peer in seen.faults.full_disk else cause
     if may_lead(seen, peer):
         return MAY_LEAD
     if cause := of_disk(seen, peer):

@@ -82,10 +82,6 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     if quorum is None or quorum.lost:
         return
     since = seen.trends.elections.changing_since or seen.leader.missing_since
-    has_seal = seen.sidecar.profile.has_seal
-    if since is None and has_seal and seen.status is not None and seen.status.leader_id == "":
-        # The heartbeats of a leader that is not active serve no client.
-        since = max(seen.state.node.leader_since, seen.state.started_at)
     is_overdue = since is not None and seen.now - since >= seen.state.thresholds.no_leader_after
     recurring_since = seen.trends.interruptions.recurring_since
     if _leaders_keep_failing(seen):
@@ -154,7 +150,7 @@ NO_LEADER: Final = HealthCheck(
 
 
 def _leader_stalled(seen: CheckInput) -> Iterator[Finding]:
-    member = seen.failing.get(seen.leader.id or "")
+    member = seen.failing.get(seen.leader.id or _last_leader_if_stalled(seen))
     if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
         return
     if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
@@ -162,6 +158,17 @@ def _leader_stalled(seen: CheckInput) -> Iterator[Finding]:
         yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
     else:
         yield Finding(peer=member.server.id, since=member.detected.since)
+
+
+def _last_leader_if_stalled(seen: CheckInput) -> str:
+    """Return the last leader if its main loop hangs, and no source names a leader any longer.
+
+    Some followers ask the leader who leads. So they lose its name when its API hangs too, although its
+    heartbeats still prevent an election.
+    """
+    last = seen.state.node.leader_id
+    is_stalled = last in seen.failing and seen.failing[last].detected.reason is Reason.MAIN_LOOP_SILENT
+    return last if is_stalled and causes.may_lead(seen, last) else ""
 
 
 LEADER_STALLED: Final = HealthCheck(

@@ -68,7 +68,7 @@ def _in_state(seen: CheckInput, states: Collection[State]) -> Iterator[Finding]:
         elif detected.reason is Reason.MAIN_LOOP_SILENT:
             cause = causes.why_behind(seen, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
-            cause = causes.FROZEN
+            cause = causes.by_reason(seen, peer)
         yield Finding(
             peer,
             detected.since,
@@ -161,6 +161,7 @@ PEER_STALLED: Final = HealthCheck(
     can_tell=_can_tell_applying,
     causes=(
         causes.FROZEN,
+        causes.STOPPED_AFTER_STALL,
         causes.MAY_LEAD,
         *causes.CATCHING_UP,
         *causes.OBSERVED,

@@ -72,7 +72,7 @@ _INSTEAD: Final = {
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.PROXY),
-    *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES),
+    *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
 }
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
 """A notification is sent once, so it needs this step from the start."""
@@ -84,6 +84,7 @@ _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
 _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
+    causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
 }
 _UNTIL: Final = {

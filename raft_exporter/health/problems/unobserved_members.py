@@ -7,7 +7,7 @@ from typing import Final
 
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.voters.following import unknown_following
@@ -20,8 +20,6 @@ class UnobservedMembers:
     """Remembers the faults that a member can still have while it looks online."""
 
     def __init__(self) -> None:
-        self._stalled_at: dict[str, float] = {}
-        """When the main loop of a member last hung, until there is a sign that it works."""
         self._stalled_before_start: set[str] = set()
         """The members whose stall this sidecar knows only from the others."""
         self._not_following_at: dict[str, float] = {}
@@ -38,24 +36,14 @@ class UnobservedMembers:
         return unknown | ((self._may_be_stalled(seen) | self._may_not_follow(seen)) - seen.failing.keys())
 
     def _may_be_stalled(self, seen: CheckInput) -> set[str]:
+        """Return the members that stalled before this sidecar started. They look online to it."""
         members = seen.state.members
-        self._stalled_at = {
-            peer: at
-            for peer, at in self._stalled_at.items()
-            if peer in members
-            and max(members[peer].main_loop_heard_at, members[peer].log_changed_at)
-            < at - seen.state.thresholds.unit
-            and not members[peer].failed_since(at)
-        }
-        for peer, member in seen.failing.items():
-            if member.detected.reason is Reason.MAIN_LOOP_SILENT and member.main_loop_heard_at > NEVER:
-                self._stalled_at[peer] = seen.now
         self._stalled_before_start = {
             peer
             for peer in {*self._stalled_before_start, *_reported_stalls(seen.state)}
             if peer in members and _is_unobserved(members[peer], seen.state.started_at)
         }
-        return {*self._stalled_at, *self._stalled_before_start}
+        return self._stalled_before_start
 
     def _may_not_follow(self, seen: CheckInput) -> set[str]:
         state, now = seen.state, seen.now

@@ -462,6 +462,7 @@ class VaultAdapter(Adapter):
             leader_id=leadership.leader_id,
             leader_address=leadership.leader_address,
             heartbeats=False,
+            standby=health.standby,
             still_active=self._is_deposed or (follows and _claims_active(health, leader)),
         )
 
