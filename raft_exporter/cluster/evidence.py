@@ -80,8 +80,6 @@ class Sign(StrEnum):
     """It follows a leader, but the requests of its clients do not get there."""
     DISK_WAS_FULL = "disk_was_full"
     """Its disk has space again, but it has neither stored an entry nor restarted since then."""
-    REJECTS_TOKEN = "rejects_token"  # noqa: S105 - the name of a sign
-    """It does not know the token of its sidecar, so its log is unknown."""
 
 
 class ObservationKind(StrEnum):
@@ -212,7 +210,7 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     absent_from_gossip: tuple[str, ...] = ()
     """The ids of the servers that its gossip lacks. A token can hide them, so this only explains a fault."""
     rejects_token: bool = False
-    """It looks up tokens in its own copy of the data, and does not find that of the sidecar."""
+    """It does not know the sidecar's token. Only sidecars of version 0.7.0 conclude anything from that."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -301,12 +299,15 @@ class TelemetryHeard(Struct, frozen=True, tag=True):
 class MemberLog(Struct, frozen=True, tag=True):
     """What the leader knows about the log of ``peer``, as the API of the node reports it.
 
-    ``age`` is how old the index is. The index is 0 if the member does not report to the present leader.
+    ``age`` is how old the index is. If the member has stopped reporting to the leader, the leader keeps
+    repeating its last index, or 0 if it never had one. ``repeated_for`` is then the number of seconds since
+    the leader learned it.
     """
 
     peer: str
     last_log_index: int
     age: float = 0.0
+    repeated_for: float = 0.0
 
 
 class RequestServed(Struct, frozen=True, tag=True):
@@ -588,6 +589,8 @@ class Report(Struct, frozen=True, tag=True):
     host_names: tuple[tuple[str, str], ...] = ()
     """The id and the host name of each member for which that sidecar knows one."""
     roster: ReportedRoster | None = None
+    member_logs: tuple[MemberLog, ...] = ()
+    """What the leader's autopilot knows about the members whose own sidecars do not report their logs."""
 
 
 class OtherReport(Struct, frozen=True, tag=True):

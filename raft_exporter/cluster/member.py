@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.addresses import is_portless
 from raft_exporter.cluster.evidence import (
     HeartbeatsAnswered,
+    MemberLog,
     NodeStatus,
     Outcome,
     ProbeKind,
@@ -142,7 +143,8 @@ class Member:
         """When this index was first reported."""
         self.log_grew_after = NEVER
         """The last time at which its log is known to have been shorter."""
-        self._is_log_relayed = False
+        self.is_log_relayed = False
+        """Whether ``last_log_index`` comes from the leader's autopilot."""
         self.certificate_lifetime: float | None = None
         self.certificate_end: float | None = None
         """When its certificate expires. None if it has none, or if it is unknown."""
@@ -324,11 +326,27 @@ class Member:
             return
         if self.last_log_index is None:
             self.log_changed_at = at
-        elif is_relayed == self._is_log_relayed and last_log_index != self.last_log_index:
+        elif is_relayed == self.is_log_relayed and last_log_index != self.last_log_index:
             self.log_changed_at = at
             if last_log_index > self.last_log_index:
                 self.log_grew_after = self.log_at
-        self.last_log_index, self.log_at, self._is_log_relayed = last_log_index, at, is_relayed
+        self.last_log_index, self.log_at, self.is_log_relayed = last_log_index, at, is_relayed
+
+    def add_relayed_log(self, log: MemberLog, now: float, thresholds: Thresholds) -> None:
+        """Add what the leader's autopilot knows about its log, unless its own sidecar reports the log.
+
+        An index that the autopilot only repeats shows that the log stands still. But if the member has
+        restarted since the leader learned that index, it may have lost its data. The index then keeps its
+        old time, so that it proves nothing about the new process.
+        """
+        if now - self.own_log_at < thresholds.gone_after:
+            return  # the leader's figure is older, and can be the applied index
+        at, index = now - log.age, log.last_log_index
+        if log.repeated_for or self.detected.down:
+            index = max(index, self.last_log_index or 0)
+        if self.failed_since(at - log.repeated_for):
+            at -= log.repeated_for
+        self.add_log(index, at, is_relayed=True)
 
     def add_own_report(self, row: ReportedMember, at: float) -> None:
         """Add what its own sidecar reported about it at the time ``at``, isolated or not."""

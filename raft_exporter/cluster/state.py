@@ -240,6 +240,19 @@ class ClusterState:
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
             roster=self.roster.report(),
+            member_logs=self._relayed_logs(now) if self.role(now) is Role.LEADER else (),
+        )
+
+    def _relayed_logs(self, now: float) -> tuple[MemberLog, ...]:
+        """Return the log positions that come from the autopilot.
+
+        The other sidecars need them, above all the one beside a server that rejects its token: it can
+        neither read that server's log, nor ask the autopilot.
+        """
+        return tuple(
+            MemberLog(peer, member.last_log_index or 0, max(now - member.log_at, 0.0))
+            for peer, member in self.members.items()
+            if member.is_log_relayed
         )
 
     def _main_loop_stopped(self, now: float) -> bool:
@@ -499,6 +512,8 @@ class ClusterState:
             self._take_answered_ports(report)
             if log := report.log:
                 reporter.add_own_log(log.index, log.term, now - report.age - log.age)
+            for relayed in report.member_logs:
+                self._take_log(relayed, now - report.age)
             self._take_names(report)
             self.members.add_replacements(report.assessment.signs if report.assessment else ())
             self._update_remaining_members(now)
@@ -653,13 +668,8 @@ class ClusterState:
             own.add_main_loop(max(at - within, min(at, own.evidence.armed_at)))
 
     def _take_log(self, log: MemberLog, now: float) -> None:
-        member = self.members.get(log.peer)
-        # What the leader knows is older than what the member itself reports, and can be the applied index.
-        if member is not None and now - member.own_log_at >= self.thresholds.gone_after:
-            # A member that is down, or sends no reports to the leader, keeps its last index.
-            known = member.last_log_index or 0
-            index = max(log.last_log_index, known) if member.detected.down else log.last_log_index or known
-            member.add_log(index, now - log.age, is_relayed=True)
+        if member := self.members.get(log.peer):
+            member.add_relayed_log(log, now, self.thresholds)
 
     def _set_role(self, role: Role) -> None:
         if self.node.set_role(role):

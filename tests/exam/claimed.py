@@ -58,7 +58,6 @@ def is_met(cell, variant):
         Condition.BOTH: variant.reads_api and variant.telemetry,
         Condition.PROBE_TLS: variant.probe_tls,
         Condition.WRITE_PROBE: variant.write_probe,
-        Condition.OPERATOR_READ: False,
         Condition.NEVER: False,
     }.get(cell, True)
 

@@ -6,3 +6,7 @@ agent {
 node {
   policy = "read"
 }
+# The autopilot's state: it shows the log position of a server whose own sidecar can't read it.
+operator {
+  policy = "read"
+}

@@ -44,6 +44,8 @@ class ServerSystem(ABC):
     """The request of the write probe."""
     probe_cost = ""
     """A sentence about what the write probe costs on this system, besides its Raft entries."""
+    earlier_policies: tuple[str, ...] = ()
+    """The read-only policies that earlier versions have created. They still work, so they stay."""
 
     @property
     def policy(self) -> str:
@@ -56,12 +58,12 @@ class ServerSystem(ABC):
         return write_probe_policy_text(self.name)
 
     def is_read_only_policy(self, rules: str) -> bool:
-        """Return whether these rules differ from :attr:`policy` only in comments and layout."""
-        return _bare(rules) == _bare(self.policy)
+        """Return whether these rules are our read-only policy of any version, except for the layout."""
+        return _bare(rules) in map(_bare, (self.policy, *self.earlier_policies))
 
     def is_our_policy(self, rules: str) -> bool:
-        """Return whether these rules are :attr:`policy`, with or without :attr:`probe_rule`."""
-        return self.is_read_only_policy(rules) or _bare(rules) == _bare(self.policy + self.probe_rule)
+        """Return whether these rules are our read-only policy, with or without :attr:`probe_rule`."""
+        return self.is_read_only_policy(_bare(rules).removesuffix(_bare(self.probe_rule)))
 
     def has_policy(self, api: ServerConnection) -> bool:
         """Return whether a token has the policy with our name."""
@@ -295,6 +297,7 @@ class _Nomad(_Agent):
     default_address, revoke = "http://127.0.0.1:4646", "nomad acl token delete"
     write_request = NomadAdapter.write_request
     permissions = _AGENT_PERMISSIONS
+    earlier_policies = ('agent { policy = "read" } node { policy = "read" }',)
     _POLICY: Final = f"/v1/acl/policy/{POLICY}"
 
     def reports_data_dir(self, api: ServerConnection) -> bool:

@@ -136,6 +136,13 @@ BEHIND: Final = Cause(
     "{member} {is} back, but {has} not caught up.",
     is_recovery=True,
 )
+LOG_UNKNOWN: Final = Cause(
+    "log_unknown",
+    "Run raft-exporter doctor on {member}: it shows why the sidecar can't read the log, and whether the "
+    "server receives a snapshot. If it does, wait.",
+    "{member} {is} back, but nothing shows that {they} {has} caught up.",
+    is_recovery=True,
+)
 SNAPSHOT_LOOP: Final = Cause(
     "snapshot_loop",
     "Keep {member} running. The leader truncates its log before each transfer is done. {trailing_logs}",
@@ -148,7 +155,7 @@ NOT_FOLLOWING: Final = Cause(
     settles_in=REJOIN_TIME,
 )
 """What is observed if nothing shows the reason."""
-CATCHING_UP: Final = (BEHIND, SNAPSHOT, SNAPSHOT_LOOP)
+CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
 """The results of :func:`why_behind`."""
 
 OBSERVED: Final = (*BY_SIGN.values(), API_EXPIRED)
@@ -281,9 +288,10 @@ def why_behind(seen: CheckInput, peer: str) -> Cause | None:
         return MOVED
     if peer not in log.returning:
         return None
-    if (peer, Sign.NEEDS_SNAPSHOT) not in seen.signs:
-        return observed(seen, peer) or BEHIND
     member, back_for = seen.state.members[peer], log.returns_for(peer, seen.now)
+    if (peer, Sign.NEEDS_SNAPSHOT) not in seen.signs:
+        is_unknown = member.detected.reason is Reason.FRESH and log.has_lost_log(member, seen.now)
+        return observed(seen, peer) or (LOG_UNKNOWN if is_unknown else BEHIND)
     if back_for <= CATCH_UP_TIME:
         return SNAPSHOT
     if member.log_grew_after > seen.now - back_for:  # it has completed a transfer, and is still behind

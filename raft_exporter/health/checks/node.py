@@ -23,6 +23,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
+from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import Failure, signs_of
@@ -298,8 +299,24 @@ def _token_file(seen: CheckInput) -> str:
     return f" The file is {seen.sidecar.token_file}." if seen.sidecar.token_file else ""
 
 
+def _may_lack_tokens(seen: CheckInput) -> bool:
+    """Return whether this server may reject a valid token, because it does not have the cluster's data.
+
+    Tokens are a part of that data. So a new token does not help a server that is behind, or that is in
+    another cluster. Those faults have alerts of their own.
+    """
+    own, log = seen.state.node.id or "", seen.trends.log
+    if seen.state.identities.is_outsider or seen.sidecar.introduction.is_down:
+        return True
+    if log.is_catching_up(own) or (log.behind.get(own) or 0.0) > CAUGHT_UP:
+        return True
+    # After a reboot of its host, only the other sidecars know that the server has been away.
+    reported = (voter for received in seen.known.credible.values() for voter in received.assessment.voters)
+    return any(voter.peer == own and voter.absence == Absence.CATCHING_UP for voter in reported)
+
+
 def _token_refused(seen: CheckInput) -> Iterator[Finding]:
-    if seen.sidecar.refused_token and not seen.trends.log.awaits_token(seen.state.node.id or ""):
+    if seen.sidecar.refused_token and not _may_lack_tokens(seen):
         cluster = "" if seen.state.knows_members else seen.state.node.opinion.cluster_id
         other = f" If it works on other servers, this one may be in a separate cluster: {cluster}."
         yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}{other if cluster else ''}")

@@ -36,9 +36,6 @@ _REPORTED: Final = 12.0
 _STARTED: Final = 15.0
 """Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
 
-_RESTORING: Final = 600.0
-"""Seconds after its return in which a member may reject a token because its snapshot has not arrived."""
-
 
 class LogPositions(NamedTuple):
     """What the sidecar knows about the logs at one moment."""
@@ -50,8 +47,6 @@ class LogPositions(NamedTuple):
     has_no_snapshot: bool
     """The node has never taken a snapshot."""
     trailing_logs: int
-    rejecting: Collection[str] = ()
-    """The members that reject the tokens of their sidecars."""
 
 
 class LogHistory:
@@ -64,9 +59,7 @@ class LogHistory:
         """When each member was last down or new, or began to install a snapshot, until it has caught up."""
         self._catching_up: set[str] = set()
         self._had_log: set[str] = set()
-        """The members whose logs were known when they last worked, so their tokens were valid."""
-        self._rejected_at: dict[str, float] = {}
-        """When each of them last rejected its token, while it is ``returning``."""
+        """The members whose logs are known, or were known when they left."""
         self.needing_snapshot: set[str] = set()
         """The ``returning`` members that have reported a snapshot, or whose logs show one."""
         self.behind: dict[str, float | None] = {}
@@ -79,7 +72,7 @@ class LogHistory:
         """Add the logs at the observed time ``now``."""
         leader = logs.leader
         self._add_sample(logs, now)
-        self._add_rejections(logs, now)
+        self._update_had_log(logs, now)
         leading = logs.members.get(leader or "")
         leader_is_known = leading is None or has_recent_log(leading, now)
         was_away_at, self._away_at, self._catching_up, self.behind = self._away_at, {}, set(), {}
@@ -89,30 +82,46 @@ class LogHistory:
             if member.log_at > max(away_at, now - _REPORTED):
                 behind = 0.0 if peer == leader else self._behind(member, member.log_at)
             self.behind[peer] = behind if leader_is_known else None
-            behind_at = max(away_at, self._rejected_at.get(peer, NEVER))
-            if away_at > NEVER and not _has_caught_up(member, behind, behind_at, now, leads=peer == leader):
+            if away_at > NEVER and not self._has_caught_up(member, behind, away_at, now, leader):
                 self._add_returning(member, behind, away_at, now)
         self.needing_snapshot = {peer for peer in self.returning if self._needs_snapshot(logs, peer)}
 
-    def _add_rejections(self, logs: LogPositions, now: float) -> None:
-        """Tokens are in the replicated data. A member that no longer knows its token has not caught up."""
+    def _update_had_log(self, logs: LogPositions, now: float) -> None:
         self._had_log = {
             peer
             for peer, member in logs.members.items()
             if has_recent_log(member, now)
             or (peer in self._had_log and (peer in self.returning or not _is_fresh(member)))
         }
-        if logs.leader and logs.leader not in logs.rejecting:  # the leader has all valid tokens
-            self._rejected_at |= {peer: now for peer in logs.rejecting if peer in self._had_log}
-        self._rejected_at = {
-            peer: at
-            for peer, at in self._rejected_at.items()
-            if now - self._away_at.get(peer, NEVER) < _RESTORING
-        }
 
-    def awaits_token(self, peer: str) -> bool:
-        """Return whether a member has returned without a token that it accepted before."""
-        return peer in self._rejected_at
+    def _has_caught_up(
+        self, member: Member, behind: float | None, away_at: float, now: float, leader: str | None
+    ) -> bool:
+        """Return whether a member that was last away at ``away_at`` has caught up.
+
+        Some set-ups never show a member's log. It then counts as caught up after 15 s, because it would
+        otherwise be missing forever after its first restart.
+        """
+        if not _is_fresh(member):
+            return False
+        if member.server.id == leader or behind is not None:
+            return (behind or 0.0) <= CAUGHT_UP
+        if self._has_lost_log(member, away_at, now):
+            return False
+        since = max(away_at, member.log_at, member.detected.since)
+        return now - since >= _STARTED and not member.evidence.unanswered
+
+    def _has_lost_log(self, member: Member, away_at: float, now: float) -> bool:
+        return member.server.id in self._had_log and member.log_at <= max(away_at, now - _REPORTED)
+
+    def has_lost_log(self, member: Member, now: float) -> bool:
+        """Return whether a member's log was known before it left, and no source shows it since its return.
+
+        It may have lost its data. For example, a server without data rejects the token with which its
+        sidecar reads the log. So the member has not caught up, however long that lasts.
+        """
+        away_at = self._away_at.get(member.server.id)
+        return away_at is not None and self._has_lost_log(member, away_at, now)
 
     def _needs_snapshot(self, logs: LogPositions, peer: str) -> bool:
         member = logs.members[peer]
@@ -150,9 +159,10 @@ class LogHistory:
 
     def _add_returning(self, member: Member, behind: float | None, away_at: float, now: float) -> None:
         self._away_at[member.server.id] = away_at
-        if behind is None and member.detected.state is State.ONLINE:
+        is_online = member.detected.state is State.ONLINE
+        if behind is None and is_online:
             behind = self._behind(member, now)  # use its last index from before it was away
-        if _installs(member) or (behind or 0.0) > CAUGHT_UP:
+        if _installs(member) or (behind or 0.0) > CAUGHT_UP or (is_online and self.has_lost_log(member, now)):
             self._catching_up.add(member.server.id)
 
     def is_catching_up(self, peer: str) -> bool:
@@ -237,18 +247,6 @@ def _is_away(member: Member) -> bool:
     detected = member.detected
     is_new = member.grace_until > NEVER and member.evidence.contact_at == NEVER
     return detected.state is State.OFFLINE or detected.reason is Reason.REFUSED or is_new
-
-
-def _has_caught_up(
-    member: Member, behind: float | None, behind_at: float, now: float, *, leads: bool
-) -> bool:
-    """Return whether a member has caught up. Without its log, assume so 15 s after the last doubt."""
-    if not _is_fresh(member):
-        return False
-    if leads or behind is not None:
-        return (behind or 0.0) <= CAUGHT_UP
-    since = max(behind_at, member.log_at, member.detected.since)
-    return now - since >= _STARTED and not member.evidence.unanswered
 
 
 def _newest_term(logs: LogPositions, now: float) -> int:

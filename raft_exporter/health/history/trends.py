@@ -139,18 +139,12 @@ class Trends:
         )
         # After a late heartbeat, a node names a former leader, whose last entries will never arrive.
         has_stepped_down = leader.id in reports and reports[leader.id].denies_leading
-        rejecting = [
-            peer for peer, each in reports.items() if (peer, Sign.REJECTS_TOKEN) in each.assessment.signs
-        ]
-        if node.id and opinion.rejects_token:
-            rejecting.append(node.id)
         logs = LogPositions(
             members=state.members,
             leader=None if has_stepped_down else leader.id,
             status=state.recent_status(now),
             has_no_snapshot=node.status is not None and node.status.snapshot_index == 0,
             trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,
-            rejecting=rejecting,
         )
         self.log.update(logs, now)
 

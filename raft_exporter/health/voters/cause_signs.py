@@ -35,7 +35,6 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) and not _lacks_entries(known, trends) else None,
         Sign.REQUESTS_FAIL if known.requests_fail else None,
-        Sign.REJECTS_TOKEN if known.rejects_token else None,
         Sign.DISK_WAS_FULL
         if not sidecar.disk_is_full and _is_idle_since(known, trends.disk_full_at)
         else None,

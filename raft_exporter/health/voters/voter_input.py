@@ -35,8 +35,6 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     """Whether the node's autopilot reaches each server, and regards it as healthy."""
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
-    rejects_token: bool
-    """The node's own copy of the data lacks the token of the sidecar."""
     leader: Leadership
     is_leaderless: bool
 
@@ -63,7 +61,6 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             node_leader=state.node.leader_id,
             autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
             requests_fail=opinion.requests_fail,
-            rejects_token=opinion.rejects_token,
             leader=leader,
             is_leaderless=is_leaderless(state, leader, now),
             reports=state.reports.latest(),

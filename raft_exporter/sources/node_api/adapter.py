@@ -73,7 +73,6 @@ class Condition(StrEnum):
     ALWAYS = "yes"
     TOKEN = "token"  # noqa: S105 - no password
     """If the server requires a token. Without such a rule, always."""
-    OPERATOR_READ = "token with `operator:read`"
     TELEMETRY = "telemetry"
     BOTH = "token and telemetry"
     DATA_DIR = "`--data-dir`"

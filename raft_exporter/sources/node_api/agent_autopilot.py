@@ -1,8 +1,12 @@
-"""Which servers the autopilot of a Consul or Nomad leader regards as healthy."""
+"""What the autopilot of a Consul or Nomad leader knows: which servers are healthy, and their log positions.
+
+The autopilot asks each server for its statistics every 2 s. If a server does not answer, the autopilot
+repeats the old figures, and does not say so. But they include the time since the last heartbeat, to the
+nanosecond. So figures that differ from those in the previous answer are new.
+"""
 
 from __future__ import annotations
 
-from collections import deque
 from contextlib import suppress
 from http import HTTPStatus
 from typing import Annotated, Final
@@ -10,6 +14,7 @@ from typing import Annotated, Final
 from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
+from raft_exporter.cluster.evidence import MemberLog
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
@@ -22,13 +27,18 @@ AUTOPILOT: Final = "/v1/operator/autopilot/health"
 
 _INTERVAL: Final = 5.0
 """Seconds between two requests."""
+_LOGS_INTERVAL: Final = 2.0
+"""Seconds between two requests while a member's own sidecar does not report its log."""
 _VALID: Final = 10.0
 """Seconds after a request for which its answer is used."""
 _REFUSED_PAUSE: Final = 300.0
 """Seconds without a request after a refusal, because the server can log each one."""
-_UNCHANGED: Final = 3
-"""Answers with the same statistics of a server that show that the leader gets no new ones."""
-_NEEDS: Final = OptionalHint("a token with operator:read shows which servers the leader regards as healthy")
+_UNCHANGED: Final = 10.0
+"""Seconds with the same statistics of a server that show that the leader gets no new ones."""
+_NEEDS: Final = OptionalHint(
+    "a token with operator:read shows which servers the leader regards as healthy, and the log position of "
+    "a server whose sidecar can't read it"
+)
 
 
 class _Server(Struct, frozen=True, rename="pascal"):
@@ -36,6 +46,7 @@ class _Server(Struct, frozen=True, rename="pascal"):
     healthy: bool
     contact: Annotated[str, Meta(max_length=64)] | None = field(name="LastContact", default=None)
     """The time since its last heartbeat, to the nanosecond, as the server last reported it."""
+    last_index: Annotated[int, Meta(ge=0, le=2**63 - 1)] | None = None
     name: str | None = None
     address: str | None = None
     leader: bool | None = None
@@ -62,20 +73,24 @@ class AgentAutopilot:
         self._request = PatientRequest(AUTOPILOT)
         self._health: tuple[tuple[str, bool], ...] = ()
         self._due = self._valid_until = NEVER
-        self._contacts: deque[dict[str, str]] = deque(maxlen=_UNCHANGED)
+        self._contacts: dict[str, tuple[str, float]] = {}
+        """The ``contact`` of each follower, and the time of the first request that has returned it."""
+        self._read_at = NEVER
+        """When the request for the last valid answer was sent."""
+        self._logs: list[tuple[str, int, float]] = []
+        """The new log positions: the id, the index, and the time after which the leader has learned it."""
         self.hint = ""
         """The permission that the token lacks, or an empty text."""
 
-    def poll(self, api: Api, now: float, *, leads: bool) -> tuple[tuple[str, bool], ...]:
+    def poll(self, api: Api, now: float, *, leads: bool, needs_logs: bool = False) -> tuple[tuple[str, bool], ...]:
         """Send a request if one is due. Return the health of each server by id, from a recent answer."""
         if received := self._request.late(now):
             answer, age = received
             self._read(answer, sent_at=now - age)
         if not leads:
-            self._health = ()
-            self._contacts.clear()
+            self._health, self._contacts, self._logs = (), {}, []
         elif now >= self._due:
-            self._due = now + _INTERVAL
+            self._due = now + (_LOGS_INTERVAL if needs_logs else _INTERVAL)
             self._request.send(api, now)
         return self._health if now < self._valid_until else ()
 
@@ -84,11 +99,15 @@ class AgentAutopilot:
 
         While gossip reaches such a server, the autopilot judges it by its last statistics.
         """
-        if len(self._contacts) < _UNCHANGED or not self._health or now >= self._valid_until:
+        if not self._health or now >= self._valid_until:
             return ()
-        last = self._contacts[-1]
-        same = sorted(peer for peer in last if all(each.get(peer) == last[peer] for each in self._contacts))
-        return tuple(same) if len(same) < len(last) else ()
+        same = sorted(peer for peer, (_, at) in self._contacts.items() if self._read_at - at >= _UNCHANGED)
+        return tuple(same) if len(same) < len(self._contacts) else ()
+
+    def new_logs(self, now: float) -> list[MemberLog]:
+        """Return the log positions that the leader has learned between the last two answers, only once."""
+        logs, self._logs = self._logs, []
+        return [MemberLog(peer, index, now - at) for peer, index, at in logs]
 
     def _read(self, answer: HttpAnswer, sent_at: float) -> None:
         self._health, self._valid_until, self.hint = (), sent_at + _VALID, ""
@@ -98,5 +117,17 @@ class AgentAutopilot:
             with suppress(NodeError):
                 servers = decode(AUTOPILOT, answer, AGENT_HEALTH).servers
                 self._health = tuple(sorted((server.id, server.healthy) for server in servers))
-                contacts = ((server.id, server.contact or "0s") for server in servers)
-                self._contacts.append({peer: contact for peer, contact in contacts if contact != "0s"})
+                self._compare(servers, sent_at)
+
+    def _compare(self, servers: list[_Server], sent_at: float) -> None:
+        """Find the followers whose statistics are new. The leader's contact is 0, as is a missing one."""
+        before, self._contacts = self._contacts, {}
+        for server in servers:
+            if not server.contact or server.contact == "0s":
+                continue
+            contact, since = before.get(server.id, ("", NEVER))
+            is_new = server.contact != contact
+            self._contacts[server.id] = server.contact, sent_at if is_new else since
+            if is_new and server.id in before and server.last_index is not None:
+                self._logs.append((server.id, server.last_index, self._read_at))
+        self._read_at = sent_at

@@ -140,8 +140,6 @@ class Agent(Adapter):
     """A read that a follower forwards to the leader."""
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
-    policy_reads_autopilot: ClassVar[bool] = True
-    """Whether the policy in deploy/examples allows it. Otherwise, a refusal is no reason for a hint."""
     metrics_pause: ClassVar[float] = 0.0
     """Seconds without a request for the metrics, after the server has started or lost the leadership."""
 
@@ -222,8 +220,9 @@ class Agent(Adapter):
             if own is None
             else await self._intervals.ask(api, self.metrics_path, received_at, is_needed=is_needed)
         )
-        age = asyncio.get_running_loop().time() - received_at
-        return [*self._turns.news(opinion, identity, members), *main_loop, replace(status, age=age)]
+        now = asyncio.get_running_loop().time()
+        news, logs = self._turns.news(opinion, identity, members), self._autopilot.new_logs(now)
+        return [*news, *main_loop, *logs, replace(status, age=now - received_at)]
 
     async def _opinion(
         self, api: Api, own: OwnServer | None, members: Configuration | None, role: Role
@@ -244,9 +243,9 @@ class Agent(Adapter):
         # A token that can't read the agent would only cause another refusal in the server log.
         leads = own is not None and role is Role.LEADER
         now = asyncio.get_running_loop().time()
-        autopilot = self._autopilot.poll(api, now, leads=leads)
+        autopilot = self._autopilot.poll(api, now, leads=leads, needs_logs=not self.situation.sees_logs)
         self._set_hint(MEMBERS, self._gossip.hint)
-        self._set_hint(AUTOPILOT, self._autopilot.hint if self.policy_reads_autopilot else "")
+        self._set_hint(AUTOPILOT, self._autopilot.hint)
         return replace(
             opinion,
             autopilot=autopilot,

@@ -8,7 +8,7 @@ from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import Condition, WriteRequest, read
+from raft_exporter.sources.node_api.adapter import WriteRequest, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
@@ -81,8 +81,6 @@ class NomadAdapter(Agent):
     configuration_permission = "a management token"
     forwarded_path = "/v1/status/leader"
     gossip_permission = "node:read"
-    policy_reads_autopilot = False
-    exports = Agent.exports | {"raft_peer_autopilot_healthy": Condition.OPERATOR_READ}
 
     @staticmethod
     def recognizes(answer: object) -> bool:

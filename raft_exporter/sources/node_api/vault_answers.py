@@ -295,7 +295,9 @@ def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
     """
     contacts = ((log, parse_go_duration(log.last_contact) or 0.0) for log in found.servers.values())
     return [
-        MemberLog(log.id, log.last_index, age + (0.0 if contact >= _MISSING else contact))
+        MemberLog(log.id, log.last_index, age, repeated_for=contact)
+        if contact >= _MISSING
+        else MemberLog(log.id, log.last_index, age + contact)
         for log, contact in contacts
         if log.last_index or contact >= _MISSING
     ]

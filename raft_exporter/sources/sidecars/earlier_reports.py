@@ -1,4 +1,7 @@
-"""Converts the reports of earlier releases, so that ``health`` reads all reports in the same way."""
+"""Converts the reports of earlier releases, and adds to ours what only those releases read.
+
+So ``health`` reads and writes all reports in the same way.
+"""
 
 from __future__ import annotations
 
@@ -8,6 +11,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter, Sign
+from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks.leader import LEADER_STALLED, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
@@ -31,6 +35,13 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
         ),
     )
     return replace(report, assessment=assessment)
+
+
+def with_earlier_signs(assessment: Assessment, report: Report, node: Node | None) -> Assessment:
+    """Add the sign from which version 0.7.0 concludes that a server has returned without its data."""
+    if node is None or report.api_down or not node.opinion.rejects_token:
+        return assessment
+    return replace(assessment, signs=(*assessment.signs, (report.reporter, "rejects_token")))
 
 
 def _voters(report: Report) -> Iterator[ReportedVoter]:

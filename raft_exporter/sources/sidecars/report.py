@@ -18,6 +18,7 @@ from raft_exporter.cluster.evidence import (
     ASSESSMENT_KEYS,
     Assessment,
     Configuration,
+    MemberLog,
     Report,
     ReportedLog,
     ReportedMember,
@@ -37,7 +38,7 @@ from raft_exporter.cluster.roster import MAX_VOTERS
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
-from raft_exporter.sources.sidecars.earlier_reports import converted
+from raft_exporter.sources.sidecars.earlier_reports import converted, with_earlier_signs
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 1
@@ -71,6 +72,12 @@ class _Log(Struct, rename={"age": "age_seconds"}):
     index: _Count
     age: _Age
     term: _Count | None = None
+
+
+class _MemberLog(Struct, rename={"peer": "id", "last_log_index": "index", "age": "age_seconds"}):
+    peer: _Id
+    last_log_index: _Count
+    age: _Age
 
 
 class _Node(Struct):
@@ -267,6 +274,8 @@ class ReportDocument(Struct):
     host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
     """The name of each member's host or pod, by member id."""
     roster: _Roster | None = None
+    member_logs: Annotated[list[_MemberLog], Meta(max_length=MAX_ENTRIES)] = []
+    """The log positions that the leader's autopilot reports. Sidecars before version 0.8.0 do not send it."""
     sidecars: dict[str, msgspec.Raw] = {}
     """Other programs expect this field. Sidecars exchange no addresses."""
 
@@ -327,11 +336,16 @@ def encode(
         checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
         assessment=None
         if report.assessment is None
-        else _encode_assessment(report.assessment, report.reporter),
+        else _encode_assessment(with_earlier_signs(report.assessment, report, node), report.reporter),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
         roster=_encode_roster(report.roster),
+        member_logs=[
+            _MemberLog(log.peer, log.last_log_index, log.age)
+            for log in report.member_logs[:MAX_ENTRIES]
+            if is_text(log.peer, _MAX_ID)
+        ],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
@@ -387,6 +401,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             if HOST_NAME.fullmatch(name) and is_text(peer, _MAX_ID)
         ),
         roster=_decode_roster(document.roster),
+        member_logs=tuple(MemberLog(**asdict(log)) for log in document.member_logs),
     )
     return Message(
         report=_with_assessment(report, document.assessment),
