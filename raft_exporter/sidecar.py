@@ -48,6 +48,7 @@ from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
+from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID, UnnamedNode
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EntryKind, EventLog
@@ -463,7 +464,7 @@ class Sidecar:
             mutes=self._mutes,
             save=self._store.save,
             report=ReportBatches(self._report, lambda: self._others.report_gap).next,
-            sealed=lambda: self.state.is_own_node_sealed(self._now()),
+            unnamed_node=self._unnamed_node,
             introduce=lambda header: self._introductions.take(header, self._now()),
             evidence=self._evidence.export,
             checkup=self.checkup,
@@ -484,6 +485,16 @@ class Sidecar:
 
     def _report(self) -> bytes | None:
         return self._others.report(self.health.report(self.state, self._now()), self.overrides.entries())
+
+    def _unnamed_node(self) -> UnnamedNode:
+        now = self._now()
+        opinion = self.state.recent_opinion(now)
+        return UnnamedNode(
+            error=SEALED_WITHOUT_ID if self.state.is_own_node_sealed(now) else WITHOUT_ID,
+            not_joined=self.health.sidecar.has_not_joined,
+            address=opinion.address,
+            cluster_id=opinion.cluster_id,
+        )
 
     def _set_test_alert(self, active: bool) -> None:
         """Start or end the test alert. It also ends by itself."""

@@ -10,7 +10,7 @@ from raft_exporter.health.alerts.repair import PAGE_RANGE, ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.checks.node import STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
@@ -113,14 +113,22 @@ _OWN_CONDITIONS: Final = {
 }
 """A sidecar can't distinguish "I am cut off" from "the others are dead". Prometheus can."""
 
+_EXPRESSION: Final = """\
+topk by ({identity}) (1,
+  max by (cluster, namespace, {text_labels}) (
+{condition}
+  )
+)"""
+
+_FOR_EACH_HOST: Final = """
+or
+# Servers that have never joined have no id. Each gets an alert with the name of its host.
+"""
+
 _ALERT: Final = """
   - alert: {check.alert}
     expr: |
-      topk by ({identity}) (1,
-        max by (cluster, namespace, {text_labels}) (
-{condition}
-        )
-      )
+{expression}
 {keep}    labels:
       severity: {check.severity}
       check: {check.name}
@@ -167,18 +175,26 @@ def _alert(check: HealthCheck) -> str:
         "runbook_url": _link(f"{RUNBOOK_PATH}#{check.alert.lower()}"),
         "dashboard_url": _link("/"),
     }
+    expression = _expression(check, identity, text_labels)
+    if check is SOURCE_DOWN:
+        of_hosts = _expression(check, f"{identity}, raft_member", text_labels, ', raft_peer=""')
+        expression = _expression(check, identity, text_labels, ', raft_peer!=""') + _FOR_EACH_HOST + of_hosts
     return _ALERT.format(
         check=check,
-        identity=identity,
-        text_labels=", ".join(text_labels),
-        condition=textwrap.indent(_condition(check), " " * 10),
+        expression=textwrap.indent(expression, " " * 6),
         keep=f"    keep_firing_for: {check.keep_firing}s\n" if check.keep_firing else "",
         labels=_mapping(labels | dict.fromkeys(text_labels, "")),
         annotations=_mapping(annotations),
     )
 
 
-def _condition(check: HealthCheck) -> str:
+def _expression(check: HealthCheck, identity: str, text_labels: list[str], matchers: str = "") -> str:
+    """Return the query with one series for each value of the labels in ``identity``."""
+    condition = textwrap.indent(_condition(check, matchers), " " * 4)
+    return _EXPRESSION.format(identity=identity, text_labels=", ".join(text_labels), condition=condition)
+
+
+def _condition(check: HealthCheck, matchers: str) -> str:
     is_page = check.severity is Severity.CRITICAL and check is not TEST_ALERT
     repair = ending_repair(check)
     usual = (_PAGE if is_page else _TICKET) + (_UNLESS_REPAIRED if repair else "")
@@ -186,7 +202,7 @@ def _condition(check: HealthCheck) -> str:
         repair=repair,
         page_range=PAGE_RANGE,
         resolution=f'raft_cluster_alert{{raft_check="{check.name}", raft_resolution!=""}}',
-        problem=f'raft_cluster_alert{{raft_check="{check.name}"}}',
+        problem=f'raft_cluster_alert{{raft_check="{check.name}"{matchers}}}',
         firing=f'ALERTS{{alertname="{check.alert}", alertstate="firing"}}',
     )
 

@@ -73,6 +73,8 @@ class Sign(StrEnum):
     NO_NEW_CONNECTIONS = "no_new_connections"
     REMOVED = "removed"
     """It regards itself as removed from the cluster."""
+    NOT_JOINED = "not_joined"
+    """It runs, but has no data: it was never initialized, and has not joined a cluster."""
     REPLACED = "replaced"
     """A voter has joined since it failed."""
     NEEDS_SNAPSHOT = "needs_snapshot"
@@ -357,9 +359,9 @@ class ProbeResult(Struct, frozen=True, tag=True):
     expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
     ``answered_id`` is the id in the answer of a member that is only known by its address. ``sign`` is why the
     probe failed, if the error shows that. ``sealed``: its sidecar has no report,
-    because the member has been sealed since that sidecar started. ``new_ip``: this is the first result
-    since its host name has led to a different IP address. ``guessed``: no system or setting names the
-    protocol of the port.
+    because the member has been sealed since that sidecar started. ``not_joined``: its sidecar has no report,
+    because the server has no data. ``new_ip``: this is the first result since its host name has led to a
+    different IP address. ``guessed``: no system or setting names the protocol of the port.
     """
 
     peer: str
@@ -379,6 +381,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     new_ip: bool = False
     sign: Sign | None = None
     guessed: bool = False
+    not_joined: bool = False
 
 
 class ReportedMember(Struct, frozen=True):
@@ -594,7 +597,10 @@ class Report(Struct, frozen=True, tag=True):
 
 
 class OtherReport(Struct, frozen=True, tag=True):
-    """The sidecar that should be that of ``peer`` has sent the report of another node."""
+    """The sidecar that should be that of ``peer`` has sent the report of another node.
+
+    If that sidecar does not know its node's id, the report has only the node's address and cluster id.
+    """
 
     peer: str
     report: Report

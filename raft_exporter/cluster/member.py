@@ -171,6 +171,8 @@ class Member:
         """The last answer to a probe of its Raft port."""
         self.sealed_at = NEVER
         """When its own sidecar last answered, without a report, that it is sealed."""
+        self.not_joined_at = NEVER
+        """When its own sidecar last answered, without a report, that the server has no data."""
         self.heartbeat_failed_at = NEVER
         """The first heartbeat of this leader that failed after the last contact of any sidecar."""
         self._probe_failed = False
@@ -383,6 +385,7 @@ class Member:
             is_silent = result.outcome in {Outcome.REFUSED, Outcome.TIMEOUT}
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sealed_at = at if result.sealed else NEVER
+            self.not_joined_at = at if result.not_joined else NEVER
             return
         self.evidence.portless, self.evidence.disconnected_at = False, NEVER  # a static member has a port
         self.evidence.host_at = max(self.evidence.host_at, host_at)

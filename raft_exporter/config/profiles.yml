@@ -9,6 +9,7 @@ vault: &vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
+  join: On {member}, run vault operator raft join with the active server's address, and unseal {it} if necessary.
   rejoin: change node_id, start it, run vault operator raft join, and unseal it
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
@@ -49,6 +50,7 @@ openbao:
   <<: *vault
   command: bao server
   container: openbao
+  join: On {member}, run bao operator raft join with the active server's address, and unseal {it} if necessary.
   rejoin: start it, run bao operator raft join, and unseal it
   remove_peer: run bao operator raft remove-peer {id} on another server
   restore: >-
@@ -65,6 +67,7 @@ consul:
   trailing_logs: Raise raft_trailing_logs on the leader, and run consul reload there.
   check_forwarding: >-
     Then run raft-exporter doctor on a server whose requests fail, and check that consul members lists the leader there.
+    If it does, restart that server if raft-exporter safe-to-restart allows it.
   gossip_port: the gossip port (8301 by default)
   join_gossip: run consul join {other_hosts}
   old_data: If Consul refuses to start after a week offline, raise server_rejoin_age_max. Do not wipe its data.

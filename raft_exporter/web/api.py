@@ -21,7 +21,7 @@ from raft_exporter.health.verdict.write_history import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars import introductions
-from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID
+from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 from raft_exporter.storage import database
 from raft_exporter.storage.events import Entry, EventLog
 from raft_exporter.storage.overrides import OverrideService
@@ -72,7 +72,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     reload: Callable[[], Awaitable[Sequence[str]]]
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
-    sealed: Callable[[], bool] = bool
+    unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
+    """Returns the answer in place of a report, while the node's id is unknown."""
     introduce: Callable[[str], object] = str
     """Takes the header in which another sidecar names the member that it asks about."""
     writes: Callable[[], Sequence[WritePeriod]] = tuple
@@ -159,7 +160,8 @@ class Handlers:
         body = await self._parts.report()
         if body is None:
             self._parts.introduce(request.headers.get(introductions.HEADER, ""))
-            raise web.HTTPServiceUnavailable(reason=SEALED_WITHOUT_ID if self._parts.sealed() else WITHOUT_ID)
+            body = msgspec.json.encode(self._parts.unnamed_node())
+            return web.Response(status=503, body=body, content_type="application/json")
         return web.Response(body=body, content_type="application/json")
 
     async def _cluster(self, _: web.Request) -> web.Response:

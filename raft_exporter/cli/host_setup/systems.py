@@ -155,6 +155,13 @@ class _Vault(ServerSystem):
 
     def identity(self, api: ServerConnection) -> list[str]:
         status = api.call("GET", "/v1/sys/seal-status")
+        if _object(status).get("initialized") is False:
+            raise SetupError(
+                f"{self.title} at {api.url} has no data, and has not joined a cluster: run {self.program} "
+                "operator raft join with the active server's address, and then run setup again. If joining "
+                "fails, read the server log. Do not initialize it if the cluster exists: that starts a "
+                "second one"
+            )
         if field(status, "sealed"):
             raise SetupError(f"{self.title} at {api.url} is sealed: unseal it, and run setup again")
         return [str(field(status, "cluster_id"))]

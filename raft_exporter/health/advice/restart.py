@@ -15,11 +15,12 @@ from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.causes import DISK_WAS_FULL, EXPIRED
+from raft_exporter.health.checks.causes import DISK_WAS_FULL, of_failure
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
+from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -229,8 +230,9 @@ class _Restart:
     def _cluster_needs_it(self) -> Iterator[str]:
         verdict, voter = self.verdict, self.verdict.voters[self.peer]
         is_repair = voter.standing is Standing.LOST or self._is_first
-        if expired := next((problem for problem in verdict.problems if problem.cause is EXPIRED), None):
-            yield f"{self._worded(expired).summary} A server that restarts can't reconnect."
+        invalid = (each for each in verdict.problems if each.cause in of_failure(Failure.INVALID_CERTIFICATE))
+        if certificate := next(invalid, None):
+            yield f"{self._worded(certificate).summary} A server that restarts can't reconnect."
         elif verdict.has_leader is False:
             yield "The cluster has no leader."
         elif verdict.quorum is None:

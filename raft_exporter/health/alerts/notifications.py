@@ -20,7 +20,7 @@ from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
-from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -156,7 +156,7 @@ def worded(
     return replace(
         problem,
         peer_label=problem.peer or introduced.id,
-        name=state.name_of(problem.peer) if problem.peer else introduced.name,
+        name=state.name_of(problem.peer) if problem.peer else introduced.name or _new_host(present, sidecar),
         title=check.title(what, _MAY_BE_BLOCKED if may_lead and check is QUORUM_AT_RISK else effect),
         summary=f"{history} {detail}".strip(),
         text=detail,
@@ -164,6 +164,14 @@ def worded(
         step=for_system(step, sidecar.instance),
         part_of=None,
     )
+
+
+def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
+    """Return the host name of a server that has never joined, and so has neither an id nor a name.
+
+    Without it, the alerts about several such servers would have the same labels, and only one would be sent.
+    """
+    return sidecar.host if problem.cause is NOT_INITIALIZED else ""
 
 
 def _also_missing(problem: Problem, state: ClusterState) -> str:

@@ -12,7 +12,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.alerts.effect import Effect, effect_of
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.remote import CANT_JUDGE, reaches_only_api
-from raft_exporter.health.checks.causes import MAY_LEAD, SEALED
+from raft_exporter.health.checks.causes import MAY_LEAD, NOT_JOINED, SEALED
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.leader import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
@@ -153,8 +153,10 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
     """Beside a sealed server, the text is that of the page, which only Prometheus or the others confirm."""
+    about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
+    if sidecar.has_not_joined:
+        return Doubt(about.text(f"{NOT_JOINED.summary} {NOT_JOINED.step}"))
     if sidecar.is_sealed:
-        about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
         if sidecar.introduction.is_down:
             return Doubt(about.text(f"{SEALED.summary} {SEALED.step} The other sidecars know the cluster."))
         return Doubt(about.text(f"{WRITES_UNKNOWN.stated_effect} {ALL_SEALED.summary} {ALL_SEALED.step}"))

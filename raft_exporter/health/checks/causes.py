@@ -10,7 +10,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import MEANINGS
+from raft_exporter.health.inputs.signs import MEANINGS, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
@@ -82,14 +82,18 @@ OTHER_CLUSTER: Final = Cause(
     "A server of another cluster answers in place of {member}.",
 )
 BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row in MEANINGS.items()}
-EXPIRED: Final = BY_SIGN[Sign.EXPIRED]
+NOT_JOINED: Final = BY_SIGN[Sign.NOT_JOINED]
 REMOVED: Final = BY_SIGN[Sign.REMOVED]
 UNRESOLVED: Final = BY_SIGN[Sign.UNRESOLVED]
-API_EXPIRED: Final = Cause(
-    "api_expired",
-    "Renew the API certificate on {member}, and reload the server. Then check the other servers.",
-    EXPIRED.summary,
-)
+OF_API_CERTIFICATE: Final = {
+    sign: Cause(
+        f"api_{sign}",
+        "Renew the API certificate on {member}, and reload the server. Then check the other servers.",
+        MEANINGS[sign].summary,
+    )
+    for sign in signs_of(Failure.INVALID_CERTIFICATE)
+}
+"""The cause for each sign of an invalid certificate, if only the API uses that certificate, and not Raft."""
 REPLACED: Final = Cause(
     "replaced",
     "Check whether {one} is gone for good. If so, {remove_peer}. Otherwise, start it.",
@@ -158,7 +162,7 @@ NOT_FOLLOWING: Final = Cause(
 CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
 """The results of :func:`why_behind`."""
 
-OBSERVED: Final = (*BY_SIGN.values(), API_EXPIRED)
+OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values())
 """The results of :func:`observed`."""
 
 OFFLINE: Final = (
@@ -177,11 +181,21 @@ _BY_REASON: Final = {
 }
 
 
+def of_failure(failure: Failure) -> tuple[Cause, ...]:
+    """Return the causes of one kind of failure. Decisions ask for these, so that a new sign acts alike."""
+    return tuple(BY_SIGN[sign] for sign in signs_of(failure))
+
+
 def observed(seen: CheckInput, peer: str) -> Cause | None:
     """Return the cause of which any sidecar has a sign."""
-    cause = next((cause for sign, cause in BY_SIGN.items() if (peer, sign) in seen.signs), None)
-    is_only_api = not seen.sidecar.profile.raft_uses_api_certificate and not _raft_has_expired(seen, peer)
-    return API_EXPIRED if cause is EXPIRED and is_only_api else cause
+    sign = next((sign for sign in BY_SIGN if (peer, sign) in seen.signs), None)
+    if sign is None:
+        return None
+    member = seen.state.members.get(peer)
+    is_at_raft_port = member is not None and member.probe_sign is sign
+    if seen.sidecar.profile.raft_uses_api_certificate or is_at_raft_port:
+        return BY_SIGN[sign]
+    return OF_API_CERTIFICATE.get(sign, BY_SIGN[sign])
 
 
 def details(seen: CheckInput, peers: Collection[str]) -> str:
@@ -269,11 +283,6 @@ def may_lead(seen: CheckInput, peer: str) -> bool:
         return False  # the sidecar beside a hung server learns of a failover only from the others
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
     return not participation.any_log_changed(seen.known, since)
-
-
-def _raft_has_expired(seen: CheckInput, peer: str) -> bool:
-    member = seen.state.members.get(peer)
-    return member is not None and member.probe_sign is Sign.EXPIRED
 
 
 def why_not_following(seen: CheckInput, peer: str) -> Cause:

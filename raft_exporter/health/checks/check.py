@@ -128,11 +128,7 @@ class CheckInput:
         if state.configuration is not None or len(state.members.remembered) > 1:
             return False
         has_empty_log = self.status is not None and self.status.log_index == 0 and not state.knows_members
-        return (
-            has_empty_log
-            or state.node.opinion.has_no_members
-            or self.sidecar.node_failure == "not_initialized"
-        )
+        return has_empty_log or state.node.opinion.has_no_members or self.sidecar.has_not_joined
 
     def is_refuted(self, peer: str) -> bool:
         """Return whether a voter takes part in the cluster, although it is offline or stalled here."""

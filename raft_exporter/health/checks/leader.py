@@ -24,7 +24,7 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.signs import MEANINGS
+from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 
 _STUCK: Final = 30.0
@@ -73,7 +73,7 @@ RECURRING: Final = Cause(
     effect="Writes fail or hang much of the time.",
 )
 PREVENT_ELECTIONS: Final = tuple(
-    cause for cause in causes.OBSERVED if cause not in {causes.REMOVED, causes.API_EXPIRED}
+    cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP
 )
 
 
@@ -222,7 +222,7 @@ PROBES_FAIL: Final = Cause(
 )
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
-    for sign, cause in (causes.BY_SIGN | {Sign.EXPIRED: causes.API_EXPIRED}).items()
+    for sign, cause in (causes.BY_SIGN | causes.OF_API_CERTIFICATE).items()
     if MEANINGS[sign].refuses_clients
 }
 
@@ -396,6 +396,11 @@ ALL_SEALED: Final = Cause(
     f"to see why. {causes.KEEP_DATA}",
     "{member} is sealed, and all other servers may be sealed too.",
 )
+_NOT_JOINED: Final = Cause(
+    causes.NOT_JOINED.name,
+    f"Run raft-exporter health on the other servers. If they have a leader: {causes.NOT_JOINED.step}",
+    f"{causes.NOT_JOINED.summary} No sidecar can see a leader. Writes may be blocked.",
+)
 _TOKEN_REFUSED: Final = Cause(
     "token_refused",
     "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
@@ -430,6 +435,8 @@ def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
 def _why_blind(sidecar: SidecarStatus) -> Finding:
     if sidecar.node_failure == "sealed":
         return Finding(cause=ALL_SEALED)
+    if sidecar.has_not_joined:
+        return Finding(cause=_NOT_JOINED)
     if expired := sidecar.expired_api_file:
         return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
     if sidecar.api_sign is Sign.OTHER_CA:
@@ -461,7 +468,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",
     condition=_writes_unknown,
-    causes=(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
+    causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
     doubts_writes=True,
     states_effect=True,
 )

@@ -35,6 +35,7 @@ from raft_exporter.health.checks.needs import (
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.inputs.durations import in_words
+from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.participation import may_be_blocked_here
@@ -454,13 +455,19 @@ LEADER_UNSTABLE: Final = HealthCheck(
 )
 
 
+_INVALID_CERTIFICATES: Final = (
+    *causes.of_failure(Failure.INVALID_CERTIFICATE),
+    *causes.OF_API_CERTIFICATE.values(),
+)
+
+
 def _certificate_expiring(seen: CheckInput) -> Iterator[Finding]:
     """A later finding about the same member replaces an earlier one."""
     for peer, left, lifetime in sorted(_certificates(seen), key=lambda row: -row[1]):
         if expires_soon(left, lifetime):
             yield Finding(peer=peer, detail=f"It expires in {in_words(left)}.")
     for peer in seen.state.members if seen.signs else ():
-        if (cause := causes.observed(seen, peer)) in {causes.EXPIRED, causes.API_EXPIRED}:
+        if (cause := causes.observed(seen, peer)) in _INVALID_CERTIFICATES:
             yield Finding(peer=peer, raise_after=10.0, cause=cause)
 
 
@@ -493,7 +500,7 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     subject=Subject.MEMBER,
     needs=(CERTIFICATES,),
     can_tell=_can_tell_expiry,
-    causes=(causes.EXPIRED, causes.API_EXPIRED),
+    causes=_INVALID_CERTIFICATES,
     one_sidecar=True,
     warm_up=15.0,
 )

@@ -230,14 +230,11 @@ KNOWS_REMOVAL: Final = Cause(
     "If it should be a member, empty the directory, {rejoin}.",
     "{member} was removed from the cluster.",
 )
+NOT_INITIALIZED: Final = replace(causes.NOT_JOINED, name="not_initialized")
 _API_FAILURES: Final = {
     "sealed": causes.SEALED,
     "removed": KNOWS_REMOVAL,
-    "not_initialized": Cause(
-        "not_initialized",
-        f"{causes.SEE_LOG} Do not initialize it if the cluster exists: that starts a second one.",
-        "{member} is not initialized, and has not joined a cluster.",
-    ),
+    "not_initialized": NOT_INITIALIZED,
     "tls": Cause(
         "tls", "On {member}, check the API certificate, and the files in the sidecar's node.api.tls."
     ),

@@ -27,6 +27,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
+from raft_exporter.health.inputs.signs import NO_INIT
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 
@@ -64,10 +65,12 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
 
 _ONE_MORE: Final = "One more failure stops writes."
 _NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
+_PLAN: Final = "Run raft-exporter recovery-plan on another server."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN,
     causes.MOVED: replace(causes.MOVED, step=causes.OLD_ADDRESS),
-    causes.REMOVED: replace(causes.REMOVED, step="Run raft-exporter recovery-plan on another server."),
+    causes.REMOVED: replace(causes.REMOVED, step=_PLAN),
+    causes.NOT_JOINED: replace(causes.NOT_JOINED, step=f"{NO_INIT} Joining needs a leader. {_PLAN}"),
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _MAY_BE_GONE: Final = {
@@ -86,6 +89,7 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
     causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
+    causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
 }
 _UNTIL: Final = {
     causes.REPLACED: "Do not restart {others} until that is done.",

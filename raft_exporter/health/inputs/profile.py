@@ -41,6 +41,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to remove a dead member."""
     remove_address: str = ""
     """The same if the sidecar knows only its address, and the command needs other words then."""
+    join: str = "Let {member} join the cluster."
+    """How a server that runs without data becomes a member."""
     rejoin: str = "start it, and let it rejoin"
     """How a server with an empty data directory becomes a member."""
     check_forwarding: str = "Then run raft-exporter doctor on a server whose requests fail to see the log."

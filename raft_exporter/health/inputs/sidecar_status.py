@@ -13,7 +13,10 @@ from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
-"""The reasons for a failed request to a sealed server. A new or removed server is sealed, too."""
+"""The reasons for a failed request to a server that runs without Raft. It calls itself sealed in each case.
+
+Only the first one ends when you unseal it.
+"""
 
 FULL_BELOW: Final = 2**20
 """Free bytes below which a disk is full."""
@@ -90,6 +93,11 @@ class SidecarStatus(Struct, frozen=True):
     def is_sealed(self) -> bool:
         """Whether the server answers that it is sealed."""
         return self.node_failure in SEALED_FAILURES
+
+    @property
+    def has_not_joined(self) -> bool:
+        """Whether the server answers that it has no data."""
+        return self.node_failure == "not_initialized"
 
     @property
     def disk_is_full(self) -> bool:

@@ -10,11 +10,14 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.templates import IF_SAFE
 
+NO_INIT: Final = "Do not initialize {it} if the cluster exists: that starts a second one."
+
 
 class Failure(Enum):
     """What fails if a member has a sign."""
 
     MEMBERSHIP = auto()
+    """It runs outside the cluster, and needs a leader to join it."""
     CONNECTIONS = auto()
     """Other hosts can't connect to it, even if it is online."""
     INVALID_CERTIFICATE = auto()
@@ -41,6 +44,11 @@ MEANINGS: Final = {
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
         step=f"Stop {{one}} {IF_SAFE}. Copy its data to a safe place. "
         "If it is a peer, {remove_peer}. To keep it, empty its directory, {rejoin}.",
+    ),
+    Sign.NOT_JOINED: Meaning(
+        failure=Failure.MEMBERSHIP,
+        summary="{member} {has} no data, and {has} not joined the cluster.",
+        step=f"{{join}} {NO_INIT} If joining fails, run raft-exporter doctor there.",
     ),
     Sign.EXPIRED: Meaning(
         failure=Failure.INVALID_CERTIFICATE,

@@ -79,8 +79,10 @@ class Vote:
         return received.at - contact.contact_at < self._state.thresholds.suspect_after or None
 
     def is_down(self, peer: str) -> bool:
-        """Return whether the sidecar on the host of a member says that its process is gone, or is sealed."""
-        return self.process_runs(peer) is False or self._state.is_sealed(peer, self.now)
+        """Return whether a member's own sidecar says that its process is gone, is sealed, or has no data."""
+        state = self._state
+        has_no_data = self.now - state.members[peer].not_joined_at < state.thresholds.suspect_after
+        return self.process_runs(peer) is False or state.is_sealed(peer, self.now) or has_no_data
 
     def follows_successor(self, peer: str) -> bool:
         """Return whether there is a leader, and the sidecar of a member says that it is not this one."""

@@ -32,6 +32,7 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
     """Yield each member with a sign that this sidecar observes."""
     of_node = (
         sidecar.api_sign,
+        Sign.NOT_JOINED if sidecar.has_not_joined else None,
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) and not _lacks_entries(known, trends) else None,
         Sign.REQUESTS_FAIL if known.requests_fail else None,
@@ -48,6 +49,8 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
             yield peer, Sign.EXPIRED  # an old connection has outlasted its certificate
         if known.now - member.knew_removal_at < known.thresholds.gone_after:
             yield peer, Sign.REMOVED
+        if known.now - member.not_joined_at < known.thresholds.gone_after:
+            yield peer, Sign.NOT_JOINED
         if member.is_replaced:
             yield peer, Sign.REPLACED
 

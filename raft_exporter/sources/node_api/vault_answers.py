@@ -48,6 +48,10 @@ A former leader whose disk is full answers heartbeats, but sends no reports.
 
 _NO_UPGRADE: Final = {"", "idle", "disabled"}
 
+NOT_JOINED: Final = (
+    "the server has no data, and has not joined its cluster: join it with 'operator raft join', and do not "
+    "initialize it if the cluster exists"
+)
 NO_ACTIVE: Final = "no_active_node"
 
 _Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
@@ -265,7 +269,7 @@ async def ask_health(api: Api) -> Health:
         raise NodeError(reason, f"{HEALTH}: expected JSON, got another type with status {answer.status}")
     health = decode(HEALTH, answer, _HEALTH)
     if not health.initialized:
-        raise NodeError("not_initialized", "the node is not initialized, or has not joined its cluster yet")
+        raise NodeError("not_initialized", NOT_JOINED)
     if health.removed_from_cluster:
         raise NodeError("removed", "the node was removed from the cluster")
     if health.sealed:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.member_tasks import MAX_INTERVALS, Clock, next_turn
+from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 
 _log = logging.getLogger(__name__)
 
@@ -91,10 +92,11 @@ class FetchLoop(ABC):
         # The sidecar wrote the report at some time during the request. Assume the start.
         self._take(replace(report, age=took))
 
-    def _missed(self, outcome: Outcome, *, host_answered: bool, sealed: bool = False) -> None:
+    def _missed(self, outcome: Outcome, *, host_answered: bool, node: UnnamedNode = UNKNOWN_NODE) -> None:
         self._failures += 1
         host_age = 0.0 if host_answered else None
-        self._take(ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age, sealed=sealed))
+        result = ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age)
+        self._take(replace(result, sealed=node.is_sealed, not_joined=node.not_joined))
 
     async def _rest(self, began: float) -> None:
         """Wait until the next request. The last one began at ``began``. After a failure, do not wait long."""

@@ -30,8 +30,9 @@ from raft_exporter.sources.sidecars.addresses import SidecarPlace
 from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
 from raft_exporter.sources.sidecars.refusals import HINTS, NoReportError, no_report
-from raft_exporter.sources.sidecars.report import MAX_BODY, SEALED_WITHOUT_ID, Message, decode
+from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
 from raft_exporter.sources.sidecars.trust import ReportTrust
+from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode, decode_unnamed
 
 _log = logging.getLogger(__name__)
 
@@ -142,8 +143,10 @@ class ReportFetcher(FetchLoop):
         ) as response:
             if response.status != 200:
                 reason = _STATUSES.get(response.status, "status")
-                sealed = reason == "no_node" and await _says_sealed(response, question if required else None)
-                raise NoReportError(Outcome.BAD_ANSWER, reason, response.status, sealed=sealed)
+                node = UNKNOWN_NODE
+                if reason == "no_node":
+                    node = await _unnamed_node(response, question if required else None)
+                raise NoReportError(Outcome.BAD_ANSWER, reason, response.status, node)
             if response.content_type != _JSON:
                 raise NoReportError(Outcome.BAD_ANSWER, "content_type", response.content_type)
             proof = response.headers.get(HEADER)
@@ -199,7 +202,9 @@ class ReportFetcher(FetchLoop):
             error.outcome is Outcome.BAD_ANSWER and not self._authenticates
         )
         is_same_host = self.place.on_host or self._is_host_known
-        self._missed(error.outcome, host_answered=answered and is_same_host, sealed=error.sealed)
+        self._missed(error.outcome, host_answered=answered and is_same_host, node=error.node)
+        if error.node.cluster_id:
+            self._callbacks.evidence(error.node.as_report(self.peer))
         self.hint = HINTS.get(error.reason or "", "")
         if error.reason is not None:
             self._callbacks.rejected(error.reason)
@@ -218,12 +223,12 @@ class ReportFetcher(FetchLoop):
             )
 
 
-async def _says_sealed(response: aiohttp.ClientResponse, question: OutgoingRequest | None) -> bool:
-    """Return whether a sidecar has no report because its node is sealed. It must answer the ``question``."""
+async def _unnamed_node(response: aiohttp.ClientResponse, question: OutgoingRequest | None) -> UnnamedNode:
+    """Return what a sidecar without a report says about its node. It must answer the ``question``."""
     body = await read_body(response, MAX_BODY) or b""
     proof = response.headers.get(HEADER, "")
     is_trusted = question is None or question.is_answered_by(proof, response.status, body)
-    return is_trusted and SEALED_WITHOUT_ID.encode() in body
+    return decode_unnamed(body) if is_trusted else UNKNOWN_NODE
 
 
 def _date(response: aiohttp.ClientResponse) -> float | None:

@@ -10,6 +10,7 @@ import aiohttp
 
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.probe.connection import outcome_of
+from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 
 REJECTIONS: Final = (
     *("status", "content_type", "too_large", "malformed", "version", "wrong_node", "broken", "tls"),
@@ -44,10 +45,10 @@ class NoReportError(Exception):
     """There is no valid report. ``reason`` is one of :data:`REJECTIONS`. None: there was no response."""
 
     def __init__(
-        self, outcome: Outcome, reason: str | None = None, detail: object = "", *, sealed: bool = False
+        self, outcome: Outcome, reason: str | None = None, detail: object = "", node: UnnamedNode = UNKNOWN_NODE
     ) -> None:
-        self.sealed = sealed
-        """The other sidecar does not know its node, because that is sealed."""
+        self.node = node
+        """What the other sidecar has said about its node, if it does not know the id."""
         self.outcome = outcome
         self.reason = reason
         self.detail = detail

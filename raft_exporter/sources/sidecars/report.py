@@ -47,10 +47,6 @@ MAX_BODY: Final = 1024 * 1024
 MAX_ENTRIES: Final = 1000
 """The maximum number of members, of servers and of overrides."""
 
-WITHOUT_ID: Final = "the node's id is not known yet"
-SEALED_WITHOUT_ID: Final = f"{WITHOUT_ID}: it is sealed"
-"""The errors of a sidecar that has no report. Vault names its id only while it is unsealed."""
-
 _MAX_ID: Final = 256
 _MAX_ADDRESS: Final = 1024
 _MAX_AHEAD: Final = 86400.0

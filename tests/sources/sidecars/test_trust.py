@@ -8,7 +8,8 @@ from raft_exporter.cluster.evidence import Outcome, Report
 from raft_exporter.config.schema import ReportsConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, verify_request
-from raft_exporter.sources.sidecars.report import SEALED_WITHOUT_ID, WITHOUT_ID, encode
+from raft_exporter.sources.sidecars.report import encode
+from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
