@@ -1351,11 +1351,24 @@ groups:
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-          last_over_time(raft_cluster_alert{raft_check="source_down"}[150s]) >= 2
+          last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[150s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
           unless on (cluster, namespace) raft_cluster_repair >= 1
           or
-          (raft_cluster_alert{raft_check="source_down"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down"}) < 75)
+          (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
+        )
+      )
+      or
+      # Servers that have never joined have no id. Each gets an alert with the name of its host.
+      topk by (cluster, namespace, raft_peer, raft_member) (1,
+        max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+          # 2 or more: the sidecar is neither alone nor outvoted.
+          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+          last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[150s]) >= 2
+          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+          unless on (cluster, namespace) raft_cluster_repair >= 1
+          or
+          (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
         )
       )
     labels:

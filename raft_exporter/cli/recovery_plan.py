@@ -32,7 +32,9 @@ def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
     client = sidecars.one(*lost[:1])
     view = client.cluster()
     if view.node.removed:
-        raise ClientError(f"{view.health.unknown} The cluster has a leader, and needs no recovery.")
+        raise ClientError(
+            f"{view.health.unknown} Only a member can tell whether the cluster needs a recovery."
+        )
     destroyed = [_member(view, each) for each in lost]
     if running := [each.name for each in destroyed if runs(each)]:
         raise ClientError(f"{', '.join(running)} still answers, so it is not lost; stop it first")

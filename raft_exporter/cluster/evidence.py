@@ -594,6 +594,8 @@ class Report(Struct, frozen=True, tag=True):
     roster: ReportedRoster | None = None
     member_logs: tuple[MemberLog, ...] = ()
     """What the leader's autopilot knows about the members whose own sidecars do not report their logs."""
+    leaderless_for: float | None = None
+    """The seconds since that node last had a leader, even before its sidecar restarted. None: unknown."""
 
 
 class OtherReport(Struct, frozen=True, tag=True):

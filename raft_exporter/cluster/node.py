@@ -67,6 +67,8 @@ class Node:
     """When a source last reported who the leader is, or that there is none."""
     leader_contact_at: float = NEVER
     """The last contact with the known leader. If the node leads: the last time its main loop answered."""
+    had_leader_at: float = NEVER
+    """When its status last named a leader, so that its Raft configuration was current."""
     led_at: float = NEVER
     """When it last reported that it leads."""
     leader_heartbeat_at: float = NEVER

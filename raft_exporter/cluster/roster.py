@@ -6,7 +6,7 @@ The roster only decides what is missing. The quorum always follows from the Raft
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from typing import Final
 
 from msgspec import Struct
@@ -83,6 +83,10 @@ class Roster:
         self.vacancies |= {seat.id: seat for seat in removed if seat.id in self.vacancies}
         self._resize(sum(not seat.failed for seat in voters), now)
         self._fill([seat for seat in voters if seat.id not in before])
+
+    def vacate(self, peers: Collection[str]) -> None:
+        """Make the seats of these voters vacant. They have left, although no leader can confirm it now."""
+        self.vacancies |= {peer: self._voters.pop(peer) for peer in sorted(peers) if peer in self._voters}
 
     def adopt(self, reported: Sequence[ReportedRoster]) -> None:
         """Take the roster that most of the other sidecars report, if this one is new."""

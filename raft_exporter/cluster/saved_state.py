@@ -44,3 +44,5 @@ class Memory(Struct, frozen=True):
 
     node: str | None
     members: tuple[RememberedMember, ...]
+    leaderless_for: float | None = None
+    """The seconds since the node last had a leader. None if that is unknown, as before version 0.8.0."""

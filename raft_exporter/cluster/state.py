@@ -12,6 +12,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
+from raft_exporter.cluster.departures import OwnKnowledge, departed_voters
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -41,7 +42,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.identity import Identities
 from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.cluster.member import HeartbeatSource, Member, Transition
+from raft_exporter.cluster.member import HeartbeatSource, Member, Transition, age
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.mutes import Mutes
 from raft_exporter.cluster.names import HOST_NAME, listed, spellings
@@ -82,10 +83,12 @@ class ClusterState:
         self.inputs = InputCounters()
         self.configuration: Configuration | None = None
         """The last Raft configuration of this node. Reports of other sidecars never change it."""
+        self._departed: set[str] = set()
+        """The other voters that a newer configuration lacks. They are removed until there is a leader."""
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
         self.remaining_members: frozenset[str] | None = None
-        """The members of the cluster if it has a leader, and has removed this node without its knowledge."""
+        """The members of the cluster if it has removed this node without its knowledge."""
         self.reports = Reports()
         self.members = Members(self.reports)
         self.roster = Roster()
@@ -240,6 +243,7 @@ class ClusterState:
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
             roster=self.roster.report(),
+            leaderless_for=age(self.node.had_leader_at, now),
             member_logs=self._relayed_logs(now) if self.role(now) is Role.LEADER else (),
         )
 
@@ -272,7 +276,7 @@ class ClusterState:
             replace(member.remember(now), mutes=self.mutes.remember(peer, now))
             for peer, member in self.members.items()
         )
-        return Memory(node=self.node.id, members=members)
+        return Memory(self.node.id, members, leaderless_for=age(self.node.had_leader_at, now))
 
     def restore(self, memory: Memory, age: float, now: float) -> bool:
         """Restore what was stored ``age`` seconds ago, and return whether it was used.
@@ -290,7 +294,11 @@ class ClusterState:
             for server in self.members.remembered:
                 if server.id == memory.node:
                     self.node.address = server.address
+        if memory.leaderless_for is not None:
+            self.node.had_leader_at = max(self.node.had_leader_at, now - age - memory.leaderless_for)
         self._update_members(now)
+        if self.configuration is None:  # the memory includes the voters that were removed while offline
+            self._drop_departed(self._other_voters & self.roster.vacancies.keys(), now)
         return True
 
     def is_foreign(self, report: Report) -> bool:
@@ -314,7 +322,7 @@ class ClusterState:
 
     @property
     def was_removed(self) -> bool:
-        """Whether the cluster goes on without this node, which does not know that."""
+        """Whether the cluster has removed this node, which does not know that."""
         return self.remaining_members is not None
 
     @property
@@ -516,7 +524,7 @@ class ClusterState:
                 self._take_log(relayed, now - report.age)
             self._take_names(report)
             self.members.add_replacements(report.assessment.signs if report.assessment else ())
-            self._update_remaining_members(now)
+            self._find_removals(now)
 
     def _take_answered_ports(self, report: Report) -> None:
         """Record which Raft ports have answered. Reports up to version 0.4.0 have only the answer's age."""
@@ -534,14 +542,43 @@ class ClusterState:
         self.members.add_host_names(report.reporter, dict(report.host_names))
         self.members.add_server_names(report.configuration.servers if report.configuration else ())
 
-    def _update_remaining_members(self, now: float) -> None:
-        """Find out whether the cluster goes on without this node, which has no leader to tell it."""
-        if self.own is None or self._has_leader(now):
+    def _find_removals(self, now: float) -> None:
+        """Learn from the reports which voters were removed, while this node has no leader to tell it."""
+        own = self.own
+        if own is None or self._has_leader(now):
             return
         reports = (received.report for received in self.reports.credible(self.thresholds, now).values())
-        current = (report.configuration for report in reports if report.has_leader and report.configuration)
+        led = [report for report in reports if report.has_leader]
+        current = (report.configuration for report in led if report.configuration)
         if members := frozenset(server.id for configuration in current for server in configuration.servers):
-            self.remaining_members = None if self.node.id in members else members
+            self.remaining_members = None if own.server.id in members else members
+        elif not led and (departed := self._departed_by_reports(now)):
+            if own.server.id in departed:
+                self.remaining_members = frozenset(self.members.keys() - departed)
+            self._drop_departed(departed & self._other_voters, now)
+
+    def _departed_by_reports(self, now: float) -> set[str]:
+        """Return the voters that a newer configuration lacks. An isolated node can have that one, too."""
+        log = self._own_log(now)
+        is_from_log = self.configuration is not None and not self.configuration.needs_leader
+        own = OwnKnowledge(
+            voters={member.server.id for member in self.members.voters},
+            log_index=log.index if log and is_from_log else None,
+            leaderless_for=age(self.node.had_leader_at, now),
+        )
+        recent = (self.reports.own_report(peer, self.thresholds, now) for peer in self.members)
+        return departed_voters(own, (received.report for received in recent if received))
+
+    @property
+    def _other_voters(self) -> set[str]:
+        return {member.server.id for member in self.members.voters if member is not self.own}
+
+    def _drop_departed(self, peers: set[str], now: float) -> None:
+        """Treat these voters as removed, unless the sidecar's own settings list the members."""
+        if peers and (self.configuration is not None or not self._static):
+            self._departed |= peers
+            self.roster.vacate(peers)
+            self._update_members(now)
 
     def _take_probe(self, result: ProbeResult, now: float) -> None:
         member = self.members.get(result.peer)
@@ -590,11 +627,18 @@ class ClusterState:
         if own := self.own:
             own.add_status(status, at, self.thresholds)
         if node.has_leader:
-            self.remaining_members = None
+            self._trust_own_configuration(at)
         if status.last_contact is not None and status.role is Role.FOLLOWER:
             self._add_leader_contact(at - status.last_contact, forgeable=status.forgeable)
         if self._held_configuration is not None:
             self._take_configuration(self._held_configuration, at)
+
+    def _trust_own_configuration(self, at: float) -> None:
+        """Forget the removals from reports. The node has a leader, which tells it about each change."""
+        self.remaining_members, self.node.had_leader_at = None, at
+        if self._departed and self.configuration is not None:
+            self._departed = set()
+            self._update_members(at)
 
     def _lose_status(self, lost: StatusLost, now: float) -> None:
         self.node.status_at = NEVER
@@ -698,7 +742,7 @@ class ClusterState:
                 # Until now, the node was listed by its address. Dropping that entry is not a removal.
                 self.members.pop(node.address, None)
             self._reachable_since = NEVER
-            node.address, self.remaining_members = "", None
+            node.address, self.remaining_members, self._departed = "", None, set()
         node.id = identity.id
         node.address = identity.address or node.address  # some sources know only the id
         node.introduced_at = now
@@ -715,7 +759,7 @@ class ClusterState:
         self._held_configuration = configuration if self.configuration and self._lacks_leader(now) else None
         if self._held_configuration is not None:
             return
-        known, self.configuration = self.configuration, configuration
+        known, self.configuration, self._departed = self.configuration, configuration, set()
         was_here = self.own is not None and node.opinion.address in {
             self.own.server.address,
             node.left_address,
@@ -746,6 +790,7 @@ class ClusterState:
                 servers = (Server(id=own, address=address), *servers)
             elif own is None and address and all(server.address != address for server in servers):
                 servers = (Server(id=address, address=address), *servers)  # until the node answers
+        servers = tuple(server for server in servers if server.id not in self._departed)
         self.members.change(
             servers, self.node.id, self.thresholds, now, grace=grace, configured=configured, left=left
         )

@@ -31,6 +31,13 @@ _GOSSIP: Final = Cause(
     " compare their gossip keys.",
     "Raft reaches {member}, but gossip does not, so requests to it may fail.",
 )
+_CANT_FORWARD: Final = Cause(
+    "cant_forward",
+    "Send clients to the other servers. Gossip fails too, so open {gossip_port} for TCP and UDP, and compare "
+    f"the gossip keys. If those are fine, restart {{member}} {IF_SAFE}.",
+    "{member} can't forward requests to the leader.",
+)
+"""It replaces ``_GOSSIP`` if the failure of the requests is observed. The gossip is only a possible cause."""
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
     _GOSSIP.step,
@@ -65,7 +72,7 @@ NOT_IN_GOSSIP: Final = Cause(
     "The leader {member} is absent from the gossip of other servers.",
     urgent=False,
 )
-CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _NO_FORWARDING, NOT_IN_GOSSIP)
+CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING, NOT_IN_GOSSIP)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
     sign: causes.BY_SIGN[sign] for sign in signs_of(Failure.CONNECTIONS)
 }
@@ -83,8 +90,18 @@ _REJOIN: Final = 35.0
 
 
 def broken(seen: CheckInput) -> Iterator[Finding]:
-    """Yield each such member with its cause. The gossip of the leader is a problem of its own."""
-    return iter([*_with_known_cause(seen)] or _no_forwarding(seen))
+    """Yield each such member with its cause. The gossip of the leader is a problem of its own.
+
+    A failed connection explains why this node can't forward requests. A failure in the gossip does not.
+    """
+    known = [*_with_known_cause(seen)]
+    in_gossip = [peer for peer in failed_in_gossip(seen) if peer != seen.leader.id]
+    for peer in in_gossip:
+        cause = _CANT_FORWARD if (peer, Sign.REQUESTS_FAIL) in seen.signs else _GOSSIP
+        yield Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=cause)
+    yield from known
+    if not known and seen.state.node.id not in in_gossip:
+        yield from _no_forwarding(seen)
 
 
 def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
@@ -168,8 +185,6 @@ def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
     state = seen.state
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
     yield from _failed_connections(seen)
-    followers = (peer for peer in failed_in_gossip(seen) if peer != seen.leader.id)
-    yield from (Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=_GOSSIP) for peer in followers)
     for peer, sign in seen.signs:
         member = state.members.get(peer)
         if sign in _NOT_CONNECTABLE and member and not member.detected.down:
@@ -180,7 +195,7 @@ def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
 
 def can_tell(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
-    of_server = _GOSSIP, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
+    of_server = _GOSSIP, _CANT_FORWARD, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
     return seen.status is not None or finding.cause not in of_server
 
 

@@ -399,7 +399,7 @@ ALL_SEALED: Final = Cause(
 _NOT_JOINED: Final = Cause(
     causes.NOT_JOINED.name,
     f"Run raft-exporter health on the other servers. If they have a leader: {causes.NOT_JOINED.step}",
-    f"{causes.NOT_JOINED.summary} No sidecar can see a leader. Writes may be blocked.",
+    causes.NOT_JOINED.summary,
 )
 _TOKEN_REFUSED: Final = Cause(
     "token_refused",

@@ -96,7 +96,8 @@ _UNTIL: Final = {
     causes.REMOVED: "Do not restart {others}.",
     causes.SNAPSHOT_LOOP: "Do not restart {others} during the transfers.",
 } | dict.fromkeys(
-    (causes.BEHIND, causes.LOG_UNKNOWN, causes.RETURNING), "Do not restart {others} until {member} {has} caught up."
+    (causes.BEHIND, causes.LOG_UNKNOWN, causes.RETURNING),
+    "Do not restart {others} until {member} {has} caught up.",
 )
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(cause, _UNTIL.get(cause, _NO_RESTART)) for cause in causes.LOST

@@ -80,8 +80,8 @@ class Vote:
 
     def is_down(self, peer: str) -> bool:
         """Return whether a member's own sidecar says that its process is gone, is sealed, or has no data."""
-        state = self._state
-        has_no_data = self.now - state.members[peer].not_joined_at < state.thresholds.suspect_after
+        state, member = self._state, self._state.members.get(peer)
+        has_no_data = member is not None and self.now - member.not_joined_at < state.thresholds.suspect_after
         return self.process_runs(peer) is False or state.is_sealed(peer, self.now) or has_no_data
 
     def follows_successor(self, peer: str) -> bool:

@@ -82,7 +82,9 @@ class AgentAutopilot:
         self.hint = ""
         """The permission that the token lacks, or an empty text."""
 
-    def poll(self, api: Api, now: float, *, leads: bool, needs_logs: bool = False) -> tuple[tuple[str, bool], ...]:
+    def poll(
+        self, api: Api, now: float, *, leads: bool, needs_logs: bool = False
+    ) -> tuple[tuple[str, bool], ...]:
         """Send a request if one is due. Return the health of each server by id, from a recent answer."""
         if received := self._request.late(now):
             answer, age = received

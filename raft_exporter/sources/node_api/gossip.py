@@ -119,8 +119,9 @@ class Gossip:
 
     @property
     def names(self) -> dict[str, str]:
-        """The name of each server, by id. A server that has failed stays in the gossip."""
-        named = (member for member in self._members if is_text(member.name, _MAX_NAME))
+        """The name of each server, by id. A failed server stays in the gossip, and so does an old name."""
+        alive_last = sorted(self._members, key=lambda member: member.status in _ALIVE)
+        named = (member for member in alive_last if is_text(member.name, _MAX_NAME))
         return {member.known_tags.id: member.name for member in named if member.known_tags.id}
 
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
@@ -129,13 +130,19 @@ class Gossip:
         # The gossip of Nomad has the servers of all regions.
         region = [member for member in self._members if member.known_tags.region == own_tags.region]
         alive = [member for member in region if member.status in _ALIVE]
+        # After a rename, a server stays in the gossip as failed under its old name.
+        failed = [
+            peer
+            for peer in _ids(each for each in region if each.status in _FAILED)
+            if peer not in _ids(alive)
+        ]
         return ServerOpinion(
             name=own.name if is_text(own.name, _MAX_NAME) else "",
             address=own.raft_address,
             expected_voters=_expected_voters(own_tags, servers),
             future_voters=_ids(filter(_may_vote, region)) if own_tags.promotes_all else (),
             moved=_moved([own, *alive], servers),
-            failed_in_gossip=_ids(member for member in region if member.status in _FAILED),
+            failed_in_gossip=tuple(failed),
             absent_from_gossip=_absent([own, *region], servers) if region else (),
             bootstrapped=_bootstrapped(alive, servers) if own_tags.bootstrap else (),
         )

@@ -45,7 +45,11 @@ class NoReportError(Exception):
     """There is no valid report. ``reason`` is one of :data:`REJECTIONS`. None: there was no response."""
 
     def __init__(
-        self, outcome: Outcome, reason: str | None = None, detail: object = "", node: UnnamedNode = UNKNOWN_NODE
+        self,
+        outcome: Outcome,
+        reason: str | None = None,
+        detail: object = "",
+        node: UnnamedNode = UNKNOWN_NODE,
     ) -> None:
         self.node = node
         """What the other sidecar has said about its node, if it does not know the id."""

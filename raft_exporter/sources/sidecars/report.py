@@ -95,6 +95,8 @@ class _Node(Struct):
     leader: _Address = ""
     commit_seconds: _Age | None = None
     server_version: str = ""
+    leaderless_seconds: _Age | None = None
+    """Sidecars before version 0.8.0 do not send it."""
 
 
 class _Server(Struct, omit_defaults=True):
@@ -326,6 +328,7 @@ def encode(
             leader=report.leader,
             commit_seconds=report.commit_seconds,
             server_version=report.server_version,
+            leaderless_seconds=report.leaderless_for,
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
@@ -391,6 +394,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         leader=node.leader,
         commit_seconds=node.commit_seconds,
         server_version=version_or_empty(node.server_version),
+        leaderless_for=node.leaderless_seconds,
         host_names=tuple(
             (peer, name)
             for peer, name in document.host_names.items()

@@ -9,8 +9,8 @@ from raft_exporter.config.schema import ReportsConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, verify_request
 from raft_exporter.sources.sidecars.report import encode
-from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID
 from raft_exporter.sources.sidecars.trust import ReportTrust
+from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
 from tests.sources.fakes import Script, always, http, once

@@ -1,0 +1,53 @@
+"""The answer of a sidecar that has no report, because it does not know the id of its node.
+
+Vault names its id only while it is unsealed, and only with a valid token. So the sidecar of a new pod often
+lacks it. The answer has the status 503, and says what the server shows without a token. The shared secret
+authenticates it like a report (docs/development/protocols.md).
+"""
+
+from __future__ import annotations
+
+from typing import Annotated, Final
+
+import msgspec
+from msgspec import Meta, Struct
+
+from raft_exporter.cluster.evidence import OtherReport, Report
+
+WITHOUT_ID: Final = "the node's id is not known yet"
+SEALED_WITHOUT_ID: Final = f"{WITHOUT_ID}: it is sealed"
+
+
+class UnnamedNode(Struct, frozen=True, omit_defaults=True):
+    """What a sidecar knows about a node whose id it lacks. Sidecars before 0.8.0 send only ``error``."""
+
+    error: str
+    not_joined: bool = False
+    """The server has no data."""
+    address: Annotated[str, Meta(max_length=1024)] = ""
+    """The Raft address that the server advertises. Only an active server reports it."""
+    cluster_id: Annotated[str, Meta(max_length=256)] = ""
+
+    @property
+    def is_sealed(self) -> bool:
+        """Whether the server waits to be unsealed."""
+        return self.error == SEALED_WITHOUT_ID
+
+    def as_report(self, peer: str) -> OtherReport:
+        """Return the evidence about who runs at the address of the member ``peer``.
+
+        It is judged like a report. So another cluster id counts only if the server advertises that member's
+        Raft address. A pod of another cluster that has merely got the same IP address does not.
+        """
+        return OtherReport(peer, Report(peer, (), address=self.address, cluster_id=self.cluster_id))
+
+
+UNKNOWN_NODE: Final = UnnamedNode(WITHOUT_ID)
+
+
+def decode_unnamed(body: bytes) -> UnnamedNode:
+    """Decode the body of such an answer. One that is not valid says nothing about the node."""
+    try:
+        return msgspec.json.decode(body, type=UnnamedNode)
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        return UNKNOWN_NODE
