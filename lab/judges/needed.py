@@ -94,7 +94,10 @@ def _is_of_stopped_sidecar(history, alert):
 
 
 def _takes_over(history, first, second):
-    """Return whether the second page replaces one that will expire, because all sidecars forgot it."""
+    """Return whether the second page replaces one that will expire, because all sidecars forgot it.
+
+    That is a known limit: see "Known wrong reports" in docs/troubleshooting.md.
+    """
     forgetful = {each.name for each in history.lost_stores if first.began < each.began < second.began}
     statuses = next((each.statuses for each in reversed(history.polls) if each.began < second.notified), {})
     are_blind = set(statuses.values()) == {"unknown"} and statuses.keys() <= forgetful

@@ -30,7 +30,6 @@ class AgentServer(Server):
         each: {"CleanupDeadServers": each} for each in (True, False)
     }
     no_promotions: ClassVar[dict[str, Any]] = {"LastContactThreshold": "1us"}
-    quick_promotions: ClassVar[dict[str, Any]] = {"ServerStabilizationTime": "1s"}
     token_header: ClassVar[str]
     config_flag: ClassVar[str]
 

@@ -142,7 +142,10 @@ class Cluster(RaftCluster):
         index = require("the index of the leader", lambda: self.leader().applied_index())
 
         def is_decided(server):
-            """An autopilot can remove a dead server in the seconds after its return."""
+            """An autopilot can remove a dead server just after its return.
+
+            "A server is removed just after its return" in docs/operations.md describes that.
+            """
             return server.applied_index() >= index or self._was_cleaned_up(server)
 
         for server in self.servers:

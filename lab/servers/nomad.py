@@ -30,6 +30,7 @@ class NomadServer(AgentServer):
     prometheus_setting = "prometheus_metrics = true"
     trailing_logs_setting = "server.raft_trailing_logs"
     alone: ClassVar[dict[str, Any]] = {"server": {"bootstrap_expect": 1}}
+    quick_promotions: ClassVar[dict[str, Any]] = {"ServerStabilizationTime": "1s"}
     other_raft_port: ClassVar[dict[str, Any]] = {"ports": {"rpc": 4657}}
     snapshot_save = "/v1/operator/snapshot"
     snapshot_restore = "PUT", "/v1/operator/snapshot"

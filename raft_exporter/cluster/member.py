@@ -344,7 +344,7 @@ class Member:
         if now - self.own_log_at < thresholds.gone_after:
             return  # the leader's figure is older, and can be the applied index
         at, index = now - log.age, log.last_log_index
-        if log.repeated_for or self.detected.down:
+        if log.repeated_for or self.detected.state is State.OFFLINE:
             index = max(index, self.last_log_index or 0)
         if self.failed_since(at - log.repeated_for):
             at -= log.repeated_for

@@ -32,6 +32,8 @@ class RememberedMember(Struct, frozen=True):
     port_answered: bool | None = None
     """None in a database of version 0.4.0 or older."""
     has_sidecar: bool = False
+    leaderless_for: float | None = None
+    """For the sidecar's own node: since when it has had no leader. None before version 0.8.0."""
 
     @property
     def has_answered(self) -> bool:
@@ -44,5 +46,3 @@ class Memory(Struct, frozen=True):
 
     node: str | None
     members: tuple[RememberedMember, ...]
-    leaderless_for: float | None = None
-    """The seconds since the node last had a leader. None if that is unknown, as before version 0.8.0."""

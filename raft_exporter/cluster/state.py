@@ -273,10 +273,14 @@ class ClusterState:
     def remember(self, now: float) -> Memory:
         """Return what is stored for the next start of the sidecar."""
         members = tuple(
-            replace(member.remember(now), mutes=self.mutes.remember(peer, now))
+            replace(
+                member.remember(now),
+                mutes=self.mutes.remember(peer, now),
+                leaderless_for=age(self.node.had_leader_at, now) if member is self.own else None,
+            )
             for peer, member in self.members.items()
         )
-        return Memory(self.node.id, members, leaderless_for=age(self.node.had_leader_at, now))
+        return Memory(node=self.node.id, members=members)
 
     def restore(self, memory: Memory, age: float, now: float) -> bool:
         """Restore what was stored ``age`` seconds ago, and return whether it was used.
@@ -294,8 +298,9 @@ class ClusterState:
             for server in self.members.remembered:
                 if server.id == memory.node:
                     self.node.address = server.address
-        if memory.leaderless_for is not None:
-            self.node.had_leader_at = max(self.node.had_leader_at, now - age - memory.leaderless_for)
+        for stored in memory.members:
+            if stored.leaderless_for is not None:
+                self.node.had_leader_at = max(self.node.had_leader_at, now - age - stored.leaderless_for)
         self._update_members(now)
         if self.configuration is None:  # the memory includes the voters that were removed while offline
             self._drop_departed(self._other_voters & self.roster.vacancies.keys(), now)

@@ -159,7 +159,9 @@ def dead_host_is_replaced(exam):
     """A host is terminated, and a new one joins. The dead voter stays in the configuration."""
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
-    quick = cluster.kind.quick_promotions  # while a host is silent, Nomad 1.3 fails checks of the others too
+    # Beside a silent host, Nomad 1.3 can take minutes to promote a server: see "Replace a dead host" in
+    # docs/operations.md. All other servers keep their default stabilization time.
+    quick = cluster.kind.quick_promotions if cluster.variant.oldest else {}
     before = cluster.leader().set_autopilot(quick) if quick else None
     words = "is unreachable|may have been replaced"  # the new server can vote before the page
     with outage(exam, f"terminate {dead.name}, and add a server", words, dead) as named:

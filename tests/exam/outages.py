@@ -304,7 +304,10 @@ def voters_leave(exam):
 
 
 def _kill_only_voter(exam, server):
-    """Wait for the page about the lost quorum. Otherwise, the next fault's page would count as a repeat."""
+    """Expect the page about the lost quorum, which comes before the page about the next fault.
+
+    So one piece of work pages twice: see "Known wrong reports" in docs/troubleshooting.md.
+    """
     with exam.away(server):
         server.kill()
         began = time.time()

@@ -289,6 +289,17 @@ def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, run):
     run(scenario)
 
 
+def test_each_server_that_has_never_joined_gets_an_alert_with_its_host_name(scenario, run):
+    cluster, expected = scenario.cluster(), []
+    texts = {"raft_title": "Title.", "raft_text": "Text.", "raft_step": "Step.", "raft_more": "More."}
+    for node in ("n2", "n3"):
+        labels = {"raft_check": "source_down", "raft_member": node, "raft_url": f"http://{node}:19641"}
+        cluster.set(node, "raft_cluster_alert", 4.4, **labels, **texts)
+        expected.append(cluster.alert("source_down", via=node, name=node))
+    scenario.fires(60, "RaftSourceDown", *expected)
+    run(scenario)
+
+
 def test_an_internal_error_opens_one_ticket_without_any_verdict(scenario, run):
     cluster, alert = scenario.cluster(), "RaftExporterInternalError"
     for node in cluster.nodes:

@@ -125,7 +125,7 @@ def test_the_sidecar_of_a_removed_node_offers_no_recovery(requests_mock):
     found = view(member("n1"), lost("n2"), lost("n3"))
     result = command(requests_mock, replace(found, node=replace(found.node, removed=True)))
     assert result.exit_code == 1
-    assert "The cluster has a leader, and needs no recovery." in result.stderr
+    assert "Only a member can tell whether the cluster needs a recovery." in result.stderr
 
 
 def test_the_printed_command_accepts_an_id_with_a_dash(requests_mock):

@@ -53,8 +53,8 @@ FROZEN: Final = Cause(
 )
 STOPPED_AFTER_STALL: Final = Cause(
     "stopped_after_stall",
-    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. A killed "
-    "process can remain while it waits for the disk. After the repair: {start_if_down}",
+    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. After "
+    "the repair: {start_if_down}",
     "{member} had stalled, and {is} down.",
 )
 """The step for a stalled leader is to kill it, and to keep it stopped. The next page must not undo that."""

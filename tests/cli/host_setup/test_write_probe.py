@@ -166,6 +166,14 @@ def test_both_policies_are_ours_and_only_one_is_read_only(system):
     assert [system.is_read_only_policy(each) for each in (system.policy, both)] == [True, False]
 
 
+def test_nomads_policy_of_an_earlier_version_is_ours_and_gets_only_the_rule_for_the_probe(nomad):
+    nomad.rules = earlier = 'agent {\n  policy = "read"\n}\n# The gossip.\nnode {\n  policy = "read"\n}\n'
+    assert planned(replace=["token"]).warnings == []
+    run(write_probe=True)
+    assert nomad.rules == earlier + SERVER_SYSTEMS["nomad"].probe_rule
+    assert SERVER_SYSTEMS["nomad"].is_our_policy(nomad.rules)
+
+
 def test_a_policy_that_differs_stays_and_the_permission_is_named(nomad):
     nomad.rules = OTHER_RULES
     with pytest.raises(SetupError, match=f"{NEEDS}.*differs from ours"):

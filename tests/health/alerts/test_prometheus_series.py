@@ -126,7 +126,8 @@ def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wai
     sidecars.run(2).dead = set()
     sidecars.status["n2"], sidecars.answers_with["n2"] = None, {"last_log_index": None}
     sidecars.run(10).dead = {"n3"}
-    assert firing(sidecars.run(14)) == set()
+    sidecars.run(8).status["n2"], sidecars.answers_with["n2"] = {}, {}
+    assert firing(sidecars.run(6)) == set()
     assert page(sidecars.run(2)).title == "One more failure stops writes. n3 is down."
 
 

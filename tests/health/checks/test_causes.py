@@ -184,16 +184,17 @@ def test_an_expired_certificate_is_no_broken_network():
 def test_vault_can_elect_leaders_that_do_not_become_active(commits, cause, telemetry):
     story = healthy("vault", node=status())
     for second in range(11, 25):
-        story.run(second, status(Role.UNKNOWN, "", None, commit_index=9 + commits * second), *ALL, *telemetry)
+        standby = status(Role.UNKNOWN, "", None, commit_index=9 + commits * second, standby=True)
+        story.run(second, standby, *ALL, *telemetry)
     assert causes(story) == {"no_leader": cause}
 
 
 def test_a_sidecar_that_has_never_seen_an_active_vault_counts_from_its_own_start():
     story = Story(N1, N2, N3)
     story.sidecar = healthy("vault").sidecar
-    story.run(3.0, status(Role.UNKNOWN, "", None), *ALL, LeaderHeard())
+    story.run(3.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
     assert causes(story) == {}
-    story.run(8.0, status(Role.UNKNOWN, "", None), *ALL, LeaderHeard())
+    story.run(8.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
     assert [(problem.check.name, problem.since) for problem in story.health.active] == [("no_leader", 0.0)]
 
 

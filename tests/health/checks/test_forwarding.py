@@ -80,5 +80,18 @@ def test_a_split_gossip_is_named_with_the_command_that_joins_it(followers, expec
         )
 
 
+@examples(
+    "failed_in_gossip, key, words",
+    {
+        "both others": (("n1", "n3"), "peer_unreachable n2", "n2 can't forward requests"),
+        "the other follower": (("n3",), "peer_unreachable n1", "Requests to n2 fail"),
+    },
+)
+def test_a_follower_that_cannot_forward_is_called_that_whatever_its_gossip_says(failed_in_gossip, key, words):
+    sidecars = failing(3, replace(FAILS, failed_in_gossip=failed_in_gossip), "n2").run(40)
+    assert {key in story.agreed() for story in sidecars.stories.values()} == {True}
+    assert words in " ".join(sidecars["n2"].summaries())
+
+
 def test_a_token_that_hides_servers_in_the_gossip_is_no_problem():
     assert failing(3, ServerOpinion(absent_from_gossip=("n1",)), "n2", "n3").run(35).statuses() == {"ok"}

@@ -48,7 +48,7 @@ def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
 @pytest.mark.parametrize(("requests_fail", "named_for"), [(True, 7), (True, 12), (False, 7)])
 def test_leaders_that_serve_no_requests_end_no_outage(requests_fail, named_for):
     sidecars, firing = waiting(), []
-    sidecars.rewrite = lambda report: replace(report, leads=False)  # none becomes active
+    sidecars.status = {node: {"standby": True} for node in sidecars.stories}  # none becomes active
     for turn in range(6):
         sidecars.leader, sidecars.evidence["n3"] = "", [ServerOpinion()]
         sidecars.run(2)

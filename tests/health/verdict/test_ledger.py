@@ -338,7 +338,7 @@ def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
     sidecars.run(20).stopped = {"n1"}
     sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
-    assert sidecars.run(20).answers() == {("n1", None, "leader_stalled n1")}
+    assert sidecars.run(20).answers() == {("n1", False, "leader_stalled n1")}
     sidecars.blocked = {}
     assert sidecars.run(3).answers() == {("n1", True)}
 

@@ -156,7 +156,8 @@ def test_new_sidecars_that_can_not_see_the_main_loop_do_not_resolve_a_stalled_le
     sidecars.run(5).evidence["n1"] = [TelemetryHeard(0.0)]
     assert sidecars.run(10).answers() == {("n1", False, "leader_stalled n1")}
     for node in restarted:
-        assert sidecars.restart(node).run(12).answers() == {("n1", None, "leader_stalled n1")}
+        writes = False if node == "n1" else None  # only the sidecars that saw the stall know that it goes on
+        assert sidecars.restart(node).run(12).answers() == {("n1", writes, "leader_stalled n1")}
     sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
     assert sidecars.run(8).statuses() == {"ok"}
 
@@ -171,8 +172,8 @@ def test_the_index_of_the_autopilot_does_not_resolve_a_stalled_leader_whose_side
     sidecars.run(5).evidence["n1"] = [TelemetryHeard(0.0)]
     assert sidecars.run(10).answers() == {("n1", False, "leader_stalled n1")}
     sidecars.stopped = {"n1"}
-    assert sidecars.run(40).answers() == {("n1", None, "leader_stalled n1")}
-    assert sidecars.restart("n1").run(12).answers() == {("n1", None, "leader_stalled n1")}
+    assert sidecars.run(40).answers() == {("n1", False, "leader_stalled n1")}
+    assert sidecars.restart("n1").run(12).answers() == {("n1", False, "leader_stalled n1")}
     sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
     sidecars.logs = dict.fromkeys(sidecars.logs, 12)
     assert sidecars.run(15).answers() == {("n1", True)}

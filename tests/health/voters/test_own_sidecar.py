@@ -10,10 +10,9 @@ from raft_exporter.cluster.evidence import (
     NodeStatus,
     Outcome,
     ReportedLog,
+    ReportedVoter,
     Role,
     Server,
-    ServerOpinion,
-    Sign,
 )
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import runs
@@ -27,6 +26,7 @@ from tests.cluster.story import (
     N3,
     Story,
     answered,
+    examples,
     leading,
     names_all,
     probe,
@@ -238,66 +238,102 @@ def test_a_majority_may_install_a_snapshot_for_a_short_time():
     assert story.run(30.0, leading(), closed("n1"), *installs) == [(25.25, "quorum_lost")]
 
 
-@pytest.mark.slow
-def test_a_member_without_a_known_log_has_caught_up_after_some_time():
-    story, alive = Story(), (closed("n3"), report("n3", row("n3", heartbeat=0.1)))
-    busy(story, 20.0, level)
+def without_log(_):
+    """n3 runs, but its sidecar can't read its log, as when the server rejects the token."""
+    return closed("n3"), report("n3", row("n3", heartbeat=0.1))
+
+
+def test_a_member_whose_log_was_never_known_has_caught_up_after_some_time():
+    story = Story()
+    busy(story, 20.0, without_log)
     busy(story, 30.0, lambda _: [refused("n3")])
-    busy(story, 40.0, lambda _: alive)
-    assert story.verdict().quorum.failure_tolerance == 0
-    assert busy(story, 200.0, lambda _: alive) == []
+    busy(story, 40.0, without_log)
+    assert story.health.log.returning
+    assert busy(story, 130.0, without_log) == []
     assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", None)
 
 
-def rejects_token(_):
-    sent = report("n3", row("n3", heartbeat=0.1))
-    assessment = replace(sent.assessment, signs=(("n3", Sign.REJECTS_TOKEN),))
-    return closed("n3"), replace(sent, assessment=assessment)
-
-
-@pytest.mark.slow
-def test_a_page_stays_for_up_to_ten_minutes_while_a_member_is_back_without_its_token():
-    story = Story()
-    busy(story, 20.0, level)
-    busy(story, 100.0, lambda _: [refused("n3")])
-    for until in range(101, 700):
-        busy(story, until, rejects_token)
-        assert "quorum_at_risk" in story.names()
-    busy(story, 730.0, rejects_token)
-    assert story.names() == set()
-    assert story.verdict().quorum.failure_tolerance is None
-
-
-@pytest.mark.slow
 def test_a_token_that_was_invalid_before_a_restart_causes_no_page():
     story = Story()
     busy(story, 20.0, level)
-    busy(story, 40.0, rejects_token)
+    busy(story, 40.0, without_log)
     busy(story, 50.0, lambda _: [refused("n3")])
-    assert busy(story, 200.0, rejects_token) == []
+    assert busy(story, 150.0, without_log) == []
 
 
-@pytest.mark.slow
-def test_a_token_that_the_leader_rejects_too_is_no_sign_of_missing_data():
-    story, leader = Story(), (ServerOpinion(rejects_token=True), NodeStatus(Role.LEADER, leader_id="n1"))
-    busy(story, 20.0, level)
-    busy(story, 30.0, lambda _: [refused("n3")])
-    story.run(70.0, *leader, closed("n1"), closed("n2"), witness("n2", 400), *rejects_token(0))
-    assert not story.health.log.returning
+def returned_without_log(*evidence):
+    """n3 has paged in an idle cluster, so its last known log is that of the leader. Now it runs again."""
+    story = Story()
+    story.run(20.0, *OTHERS, *N3_WORKS, every=0.5)
+    story.run(120.0, *OTHERS, refused("n3"), every=1)
+    story.run(125.0, *OTHERS, *without_log(0), *evidence, every=0.5)
+    return story
 
 
-@pytest.mark.slow
-def test_the_own_sidecar_reports_a_token_that_a_restart_lost_and_blames_it_only_after_ten_minutes():
-    story, others = Story(), (closed("n2"), witness("n2"), *N3_WORKS)
-    story.run(20.0, status(last_log_index=10), closed("n1"), *others)
-    story.run(30.0, refused("n1"), *others)
-    story.sidecar = SidecarStatus(refused_token="Nomad reports that the token is invalid.")
-    back = ServerOpinion(rejects_token=True), NodeStatus(Role.FOLLOWER, leader_id="n2"), closed("n1"), *others
-    story.run(620.0, *back)
-    assert ("n1", Sign.REJECTS_TOKEN) in story.health.signs(story.table, story.now)
-    assert "token_refused n1" not in story.names()
-    story.run(700.0, *back)
-    assert "token_refused n1" in story.names()
+def test_no_timer_ends_the_page_about_a_member_whose_log_is_unknown_since_its_return():
+    story = returned_without_log()
+    for until in range(130, 800, 10):
+        story.run(until, *OTHERS, *without_log(0), every=1)
+        assert "quorum_at_risk" in story.names()
+    assert story.health.active[0].cause.name == "log_unknown"
+    assert not advice(story, "n2").safe
+    story.run(805.0, *OTHERS, *N3_WORKS)
+    assert story.names() == set()
+
+
+@examples(
+    "position, cause",
+    {
+        "it has all entries": (MemberLog("n3", 10), None),
+        "it is empty": (MemberLog("n3", 0), "behind"),
+        "the leader has learned that before the return": (MemberLog("n3", 10, age=200.0), "log_unknown"),
+        "the leader only repeats it": (MemberLog("n3", 10, repeated_for=200.0), "log_unknown"),
+    },
+)
+def test_the_autopilot_decides_if_the_members_own_server_does_not_tell(position, cause):
+    story = returned_without_log(position)
+    story.run(220.0, *OTHERS, *without_log(0), position, every=1)
+    found = {each.cause.name for each in story.health.active if each.check.name == "quorum_at_risk"}
+    assert found == ({cause} if cause else set())
+    assert advice(story, "n2").safe is (cause is None)
+
+
+def test_the_leaders_sidecar_passes_the_autopilots_positions_on():
+    leader, follower = Story(), Story(node=N3)
+    leader.run(10.0, leading(), closed("n1"), closed("n2"), witness("n2"), MemberLog("n3", 7, age=2.0))
+    sent = leader.table.report(leader.now)
+    assert sent.member_logs == (MemberLog("n3", 7, age=2.0),)
+    follower.detect(replace(sent, age=0.5), at=10.0)
+    assert (follower.table.own.last_log_index, follower.table.own.log_at) == (7, 7.5)
+    assert follower.table.report(follower.now).member_logs == ()
+
+
+REFUSED_TOKEN = SidecarStatus(refused_token="Nomad reports that the token is invalid.")
+BLIND = NodeStatus(Role.FOLLOWER, leader_id="n2"), closed("n1"), closed("n2"), *N3_WORKS
+
+
+@examples(
+    "positions, asks_for_token",
+    {
+        "it has caught up": ((MemberLog("n1", 10),), True),
+        "it is empty": ((MemberLog("n1", 0),), False),
+        "the token may not read the autopilot": ((), False),
+    },
+)
+@pytest.mark.parametrize(
+    "reboots", [False, True], ids=["its sidecar has seen it stop", "its host has rebooted"]
+)
+def test_a_server_that_may_be_behind_gets_no_advice_to_replace_its_token(positions, asks_for_token, reboots):
+    story, leaders_report = Story(), witness("n2", member_logs=positions)
+    if reboots and not positions:
+        voters = (ReportedVoter("n1", "at_risk", "catching_up"),)
+        leaders_report = replace(leaders_report, assessment=replace(leaders_report.assessment, voters=voters))
+    elif not reboots:
+        story.run(20.0, *OTHERS, *N3_WORKS, every=0.5)
+        story.run(30.0, refused("n1"), closed("n2"), witness("n2"), *N3_WORKS, every=0.5)
+    story.sidecar = REFUSED_TOKEN
+    story.run(130.0, *BLIND, leaders_report, every=1)
+    assert ("token_refused n1" in story.names()) is asks_for_token
 
 
 @pytest.mark.slow
@@ -315,7 +351,7 @@ def test_a_log_that_is_reported_late_decides_whether_a_member_has_caught_up(log,
         assert {each.cause and each.cause.name for each in story.health.active} == causes
         return [at for at, name in raised if name == "quorum_at_risk"]
 
-    late = pages(rejects_token)
+    late = pages(without_log)
     assert len(late) == len(causes)
     assert late == pages(lambda index: level(log(index)))
 

@@ -25,6 +25,7 @@ from raft_exporter.health.checks.causes import REPLACED
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.signs import MEANINGS
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.voters.voter_input import VoterInput
 from raft_exporter.views.cluster_view import member_view
@@ -66,7 +67,7 @@ def agreed(sidecars):
     return first
 
 
-@pytest.mark.parametrize("sign", [Sign.EXPIRED, Sign.OTHER_CA, Sign.CERTIFICATE_LACKS_NAME, Sign.REMOVED])
+@pytest.mark.parametrize("sign", MEANINGS)
 @pytest.mark.parametrize("fault", ["dead", "not_following"])
 def test_all_sidecars_name_the_cause_that_only_one_observes(sign, fault):
     sidecars = Sidecars()

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.cluster.evidence import MemberLog, ServerOpinion
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
@@ -101,3 +101,30 @@ async def test_a_healthy_server_whose_statistics_stand_still_is_not_reached(chan
         found.append(autopilot.unreached(now + 1))
     assert found == [(), (), unreached]
     assert autopilot.unreached(30) == ()
+
+
+def statistics(**servers):
+    """Return an answer with the last contact and the last index of each server."""
+    rows = (
+        {"ID": peer, "Healthy": True, "LastContact": contact, "LastIndex": index}
+        for peer, (contact, index) in servers.items()
+    )
+    return {AUTOPILOT: {"Servers": list(rows)}}
+
+
+async def test_only_a_position_that_the_leader_has_learned_between_two_answers_counts():
+    autopilot, leader = AgentAutopilot(), ("0s", 90)
+    await polled(autopilot, Direct(statistics(a=leader, b=("1.1ms", 80), c=("2.1ms", 80))), [0, 1])
+    assert autopilot.new_logs(1) == []
+    await polled(autopilot, Direct(statistics(a=leader, b=("1.1ms", 80), c=("7.3ms", 0))), [5, 6])
+    assert autopilot.new_logs(6) == [MemberLog("c", 0, age=6)]
+    assert autopilot.new_logs(7) == []
+
+
+async def test_the_leader_is_asked_more_often_while_a_log_is_unknown():
+    autopilot, api = AgentAutopilot(), Direct({AUTOPILOT: BODY})
+    for now in range(20):
+        autopilot.poll(api, now, leads=True, needs_logs=True)
+        for _ in range(5):
+            await asyncio.sleep(0)
+    assert len(api.requests) == 10

@@ -38,6 +38,12 @@ async def opinion(system, answers):
 
 
 @both
+async def test_a_renamed_server_has_not_failed_although_its_old_name_has(system):
+    members = ("new", True, {"id": "a"}), ("old", False, {"id": "a"}), ("b", False, {})
+    assert (await opinion(system, gossip(system, *members))).failed_in_gossip == ("b",)
+
+
+@both
 async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote(system):
     members = [
         ("a", True, {}),

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import (
     Assessment,
     Configuration,
+    MemberLog,
     Report,
     ReportedAbsence,
     ReportedLog,
@@ -20,11 +21,13 @@ from raft_exporter.cluster.evidence import (
     ReportedVoter,
     Seat,
     Server,
+    ServerOpinion,
     Suffrage,
     UnverifiedProblem,
     WriteProbeState,
     WriteResult,
 )
+from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
@@ -99,6 +102,8 @@ REPORT = Report(
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
+    member_logs=(MemberLog("n2", 0, 2.5),),
+    leaderless_for=4.5,
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
@@ -123,6 +128,7 @@ BODY = {
         "leader": "n1",
         "commit_seconds": 0.004,
         "server_version": "1.20.1",
+        "leaderless_seconds": 4.5,
     },
     "members": [
         {
@@ -214,6 +220,7 @@ BODY = {
         "size": 3,
         "vacancies": [{"id": "n4", "name": "n4.global", "abandoned": True, "failed": True}],
     },
+    "member_logs": [{"id": "n2", "index": 0, "age_seconds": 2.5}],
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
     "host_names": {"n1": "vault1"},
@@ -499,3 +506,10 @@ def test_any_bytes_are_a_report_or_a_report_error(body):
 def test_an_override_that_is_not_accepted_still_mutes_its_member(token, muted):
     body = encode(replace(MESSAGE.report, muted=()), MESSAGE.overrides, TOKEN, None, [("n2", 9.0)])
     assert decode(body, WALL, token).report.muted == muted
+
+
+@pytest.mark.parametrize(("api_down", "is_sent"), [(False, True), (True, False)])
+def test_sidecars_of_0_7_0_still_learn_that_the_server_rejects_the_token(api_down, is_sent):
+    node = Node(opinion=ServerOpinion(rejects_token=True))
+    sent = json.loads(encode(replace(REPORT, api_down=api_down), node=node))
+    assert (["n1", "rejects_token"] in sent["assessment"]["signs"]) is is_sent

@@ -1,5 +1,6 @@
 """Authentication of the other sidecars with a secret and with TLS."""
 
+import json
 import re
 
 import pytest
@@ -290,3 +291,27 @@ async def test_a_sidecar_without_a_report_must_prove_that_its_node_is_sealed(tmp
 
     heard = await fetch(to_question(answer), 1, trust=trust(tmp_path, SECRET))
     assert heard.probes[0].sealed is sealed
+
+
+def without_report(fields, secret):
+    def answer(authorization):
+        body = json.dumps({"error": WITHOUT_ID} | fields).encode()
+        proof = secret and verify_request(authorization, [Secret(secret)]).proof(503, body)
+        return http(body, status="503 Service Unavailable", extra=f"{HEADER}: {proof}\r\n")
+
+    return to_question(answer)
+
+
+@pytest.mark.parametrize("secret", [SECRET, None])
+async def test_it_must_also_prove_that_its_node_has_not_joined(tmp_path, secret):
+    heard = await fetch(without_report({"not_joined": True}, secret), 1, trust=trust(tmp_path, SECRET))
+    assert heard.probes[0].not_joined is bool(secret)
+
+
+@pytest.mark.parametrize(
+    ("cluster_id", "secret", "counts"), [("c-2", SECRET, True), ("c-2", None, False), (7, SECRET, False)]
+)
+async def test_it_must_also_prove_the_cluster_of_its_node(tmp_path, cluster_id, secret, counts):
+    answer = without_report({"address": "a:1", "cluster_id": cluster_id}, secret)
+    heard = await fetch(answer, 2, trust=trust(tmp_path, SECRET))
+    assert bool(heard.others) is counts

@@ -1,0 +1,119 @@
+"""A server that has returned without its data: it has not joined, and may then be initialized by mistake."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, ServerOpinion, StatusLost
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.inputs.introduction import PresumedMember
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.sources.sidecars.without_report import WITHOUT_ID, UnnamedNode
+from tests.cluster.story import N3, Story, examples, names_all, probe, refused
+from tests.health.sidecars import Sidecars
+
+VAULT = profile_of("vault", auto_unseal=False)
+EMPTY = SidecarStatus(profile=VAULT, node_failure="not_initialized", node_error="no data", host="n3")
+WORDS = "has not joined", "vault operator raft join", "Do not initialize it if the cluster exists"
+
+
+def not_joined(peer):
+    """The answer of a new sidecar beside a server without data."""
+    return ProbeResult(peer, ProbeKind.SIDECAR, Outcome.BAD_ANSWER, not_joined=True)
+
+
+def vaults():
+    sidecars = Sidecars()
+    for node, story in sidecars.stories.items():
+        story.sidecar, sidecars.evidence[node] = (
+            SidecarStatus(profile=VAULT),
+            [ServerOpinion(cluster_id="old")],
+        )
+    return sidecars
+
+
+def with_new_sidecars(sidecars, *nodes):
+    """The servers run without Raft, and their sidecars do not know their ids."""
+    sidecars.dead, sidecars.stopped = set(nodes), set(nodes)
+    for other in sidecars.stories.keys() - set(nodes):
+        sidecars.blocked |= {(other, node): refused for node in nodes}
+        sidecars.evidence[other] += map(not_joined, nodes)
+    return sidecars
+
+
+def page_of(story):
+    (page,) = (each for each in story.verdict().problems if each.pages)
+    return page
+
+
+@pytest.mark.parametrize("knows_its_id", [True, False])
+def test_the_page_says_to_join_it_and_not_to_initialize_it(knows_its_id):
+    sidecars = vaults()
+    if knows_its_id:
+        sidecars.dead, sidecars["n3"].sidecar = {"n3"}, EMPTY
+    else:
+        with_new_sidecars(sidecars, "n3")
+    page = page_of(sidecars.run(20)["n1"])
+    assert names_all(f"{page.title} {page.step}", "n3 has no data", *WORDS)
+    assert "sealed" not in page.title
+
+
+def test_the_page_names_all_such_servers_and_needs_no_report_from_them():
+    sidecars = with_new_sidecars(vaults(), "n2", "n3")
+    sidecars.leader = ""
+    page = page_of(sidecars.run(10)["n1"])
+    assert page.title.startswith("No writes are possible. n2 and n3 have no data")
+    assert names_all(page.step, "Do not initialize them", "recovery-plan")
+
+
+def test_the_words_end_when_the_server_has_joined():
+    sidecars = with_new_sidecars(vaults(), "n3").run(20)
+    sealed = ProbeResult("n3", ProbeKind.SIDECAR, Outcome.BAD_ANSWER, sealed=True)
+    sidecars.evidence |= {"n1": [sealed], "n2": [sealed]}
+    assert page_of(sidecars.run(2)["n1"]).title.endswith("n3 is sealed.")
+
+
+def new_sidecar(status):
+    story = Story.without_node()
+    story.table.inputs.up["node"], story.sidecar = not status.node_error, status
+    story.run(70, StatusLost(), every=1)
+    return story
+
+
+def test_its_own_sidecar_has_the_same_words_and_names_its_host_in_the_alert():
+    story = new_sidecar(EMPTY)
+    (ticket,) = (series.problem for series in story.health.published.series.values())
+    assert (ticket.check.name, ticket.peer_label, ticket.name) == ("source_down", "", "n3")
+    assert names_all(f"{ticket.title} {ticket.step}", *WORDS)
+    assert names_all(story.verdict().unknown, *WORDS)
+    assert "sealed" not in story.verdict().unknown
+
+
+def test_a_sidecar_that_remembers_its_cluster_and_sees_no_leader_has_the_same_words():
+    story = Story(node=N3)
+    story.sidecar = EMPTY
+    story.run(70, StatusLost(), probe("n1", Outcome.BAD_ANSWER), probe("n2", Outcome.BAD_ANSWER), every=1)
+    (page,) = story.verdict().suspected
+    assert names_all(f"{page.title} {page.step}", *WORDS)
+
+
+@examples(
+    "address, cluster_id, pages",
+    {
+        "it was initialized": (N3.address, "new", True),
+        "its token is only wrong": (N3.address, "old", False),
+        "a pod of another cluster has got its IP address": ("other-0.other-internal:7000", "new", False),
+        "a standby of another cluster has got it": ("", "new", False),
+    },
+)
+def test_a_second_cluster_pages_although_its_sidecar_has_no_report(address, cluster_id, pages):
+    sidecars = vaults()
+    sidecars.stopped = {"n3"}
+    for node in ("n1", "n2"):
+        sidecars.evidence[node].append(UnnamedNode(WITHOUT_ID, False, address, cluster_id).as_report("n3"))
+    assert ("two_clusters n3" in sidecars.run(18)["n1"].agreed()) is pages
+
+
+@pytest.mark.parametrize("is_reported", [True, False])
+def test_its_sidecar_asks_for_no_new_token_while_the_others_report_the_server(is_reported):
+    introduction = PresumedMember("n3", "n3", is_down=is_reported)
+    story = new_sidecar(SidecarStatus(refused_token="The token is invalid.", introduction=introduction))
+    assert ("token_refused" in story.names()) is not is_reported
