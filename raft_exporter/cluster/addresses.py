@@ -37,7 +37,7 @@ def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
 
 def at_loopback(servers: Iterable[Server]) -> set[str]:
     """Return the ids of the servers that only their own host reaches, while others have a real address."""
-    local = {server.id: _is_loopback(server.address) for server in servers if server.address}
+    local = {server.id: is_loopback(server.address) for server in servers if server.address}
     return set() if all(local.values()) else {peer for peer, is_local in local.items() if is_local}
 
 
@@ -53,6 +53,7 @@ def differ(address: str, other: str) -> bool:
     return ip is not None and other_ip is not None and ip != other_ip and not ip.is_unspecified
 
 
-def _is_loopback(address: str) -> bool:
+def is_loopback(address: str) -> bool:
+    """Return whether only its own host can reach an address with a port."""
     ip = ip_of(address)
     return host_of(address) == "localhost" if ip is None else ip.is_loopback

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct
 
-from raft_exporter.cluster.addresses import host_of
+from raft_exporter.cluster.addresses import host_of, is_loopback
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
@@ -121,6 +121,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
     return Checkup(
         (
             *_node(state, around, api_fails=api_fails),
+            *_lone_loopback_voter(state),
             _source("observer", state, around),
             *api,
             *write_probe_checks(around.write_probe, around.kind, state, now),
@@ -189,6 +190,20 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
         yield Check("members", True, f"{len(members)}, from the sidecar's configuration", hint)
     else:
         yield Check("members", True, f"{len(members)}, from the Raft configuration")
+
+
+def _lone_loopback_voter(state: ClusterState) -> Iterator[Check]:
+    """Yield a note if the only voter has an address that no other host can reach.
+
+    It does not fail, because that is normal for a single server on a laptop.
+    """
+    voters = [member.server.address for member in state.members.voters]
+    if len(voters) == 1 and is_loopback(voters[0]):
+        hint = (
+            "servers on other hosts can't join it. If they should, set the Raft address that the server "
+            "advertises to an address that they can reach"
+        )
+        yield Check("Raft address", None, f"the only voter has the loopback address {voters[0]}", hint)
 
 
 def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:

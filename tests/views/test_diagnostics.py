@@ -422,3 +422,20 @@ def test_settings_that_differ_between_sidecars_are_named_without_failing():
         ("restart time of n2", None, "20m, but 0s here"),
         ("expected voters of n2", None, "5, but not set here"),
     ]
+
+
+@pytest.mark.parametrize(
+    ("addresses", "is_noted"),
+    [
+        (["127.0.0.1:8201"], True),
+        (["localhost:8201"], True),
+        (["[::1]:8201"], True),
+        (["10.0.0.1:8201"], False),
+        (["127.0.0.1:8201", "127.0.0.1:8202"], False),
+    ],
+)
+def test_a_lone_voter_at_a_loopback_address_gets_a_note_that_does_not_fail(addresses, is_noted):
+    state = table()
+    state.take(Configuration(tuple(Server(f"n{n}", each) for n, each in enumerate(addresses))), 0.0)
+    notes = [each for each in checks(state).values() if each.name == "Raft address"]
+    assert [(each.ok, addresses[0] in each.text) for each in notes] == [(None, True)] * is_noted
