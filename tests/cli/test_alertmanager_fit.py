@@ -101,6 +101,13 @@ def test_the_example_sends_tickets_to_their_receiver():
         ({}, 1),
         ({"equal": ["instance"]}, 1),
         ({"equal": ["team"]}, 1),
+        ({"equal": ["instance"], "source_matchers": ['instance=~".+"']}, 0),
+        ({"equal": ["instance"], "source_matchers": ['instance!=""']}, 0),
+        ({"equal": ["instance"], "source_match": {"instance": "db1"}}, 0),
+        ({"equal": ["team", "instance"], "source_match_re": {"instance": "db.*"}}, 0),
+        ({"equal": ["instance"], "source_matchers": ['instance=~".*"']}, 1),
+        ({"equal": ["instance"], "source_matchers": ['instance!="db1"']}, 1),
+        ({"equal": ["team"], "source_matchers": ['instance=~".+"']}, 1),
         ({"equal": ["alertname", "instance"]}, 0),
         ({"equal": ["cluster"]}, 0),
         ({"source_match": {"alertname": "HostDown"}, "equal": ["instance"]}, 1),
@@ -112,7 +119,7 @@ def test_the_example_sends_tickets_to_their_receiver():
 def test_an_inhibit_rule_that_lets_unrelated_alerts_hide_tickets_is_named(change, count):
     rule = {"source_match": {"severity": "critical"}, "target_match": {"severity": "warning"}}
     found = warnings(MINIMAL | {"inhibit_rules": [rule | change]})
-    assert ["inhibit rule 1, an unrelated alert hides" in each for each in found] == [True] * count
+    assert ["inhibit rule 1, an unrelated alert can hide" in each for each in found] == [True] * count
 
 
 @pytest.mark.parametrize("matcher", [r'team=~"\\pL+"', 'team=~"[[:alpha:]]+"', "team"])

@@ -78,6 +78,15 @@ class InhibitRule(Struct):
         deprecated = (f"{name}={value}" for name, value in (self.source_match | self.source_match_re).items())
         return any(map(_RAFT_ALERT.match, (*self.source_matchers, *deprecated)))
 
+    def source_requires(self, label: str) -> bool:
+        """Return whether an alert without this label can't be its source."""
+        matchers = [each for each in self.source_matchers if _parts(each)[0] == label]
+        values, patterns = (
+            {label: each[label]} if label in each else {}
+            for each in (self.source_match, self.source_match_re)
+        )
+        return not _selects({}, matchers, values, patterns)
+
     def targets(self, alert: AlertLabels) -> bool:
         """Return whether it can inhibit an alert."""
         return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
@@ -143,11 +152,17 @@ def _selects(alert: AlertLabels, matchers: Iterable[str], values: AlertLabels, p
     )
 
 
-def _matches(alert: AlertLabels, matcher: str) -> bool:
+def _parts(matcher: str) -> tuple[str, str, str]:
+    """Return the label, the operator and the value of a matcher."""
     parts = _MATCHER.fullmatch(matcher)
     if parts is None:
         raise UnreadableMatcherError(matcher)
-    value, operator, wanted = alert.get(_unquoted(parts[1]), ""), parts[2], _unquoted(parts[3])
+    return _unquoted(parts[1]), parts[2], _unquoted(parts[3])
+
+
+def _matches(alert: AlertLabels, matcher: str) -> bool:
+    label, operator, wanted = _parts(matcher)
+    value = alert.get(label, "")
     is_equal = bool(_compiled(wanted).fullmatch(value)) if "~" in operator else value == wanted
     return is_equal != operator.startswith("!")
 

@@ -21,15 +21,21 @@ def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[s
     for number, rule in enumerate(routing.inhibit_rules, 1):
         if hidden := [each for each in tickets if _lets_unrelated_alert_hide(rule, each)]:
             yield (
-                f"tickets can get lost: with Alertmanager's inhibit rule {number}, an unrelated alert hides "
-                f'{_named(hidden)}. Add alertname!~"Raft.*" to its target_matchers'
+                f"tickets can get lost: with Alertmanager's inhibit rule {number}, an unrelated alert "
+                f'can hide {_named(hidden)}. Add alertname!~"Raft.*" to its target_matchers'
             )
 
 
 def _lets_unrelated_alert_hide(rule: InhibitRule, ticket: AlertLabels) -> bool:
-    """A label in ``equal`` that both alerts lack counts as equal."""
+    """Return whether the rule can inhibit a ticket because of an alert about something else.
+
+    A label in ``equal`` that both alerts lack counts as equal. So ``equal: [instance]`` does not protect a
+    ticket without that label, unless the source must have it, as with ``instance=~".+"``.
+    """
     is_related = rule.has_raft_source or any(ticket.get(name) for name in _OURS.intersection(rule.equal))
-    return not is_related and rule.targets(ticket)
+    if is_related or not rule.targets(ticket):
+        return False
+    return not any(rule.source_requires(name) for name in rule.equal if not ticket.get(name))
 
 
 def _named(tickets: Sequence[AlertLabels]) -> str:
