@@ -5,7 +5,7 @@ from __future__ import annotations
 import signal
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack, suppress
 from typing import Final, NamedTuple
 
@@ -15,7 +15,8 @@ from msgspec.structs import replace
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
-from raft_exporter.cli.safe_to_restart import THIS_NODE, are_safe, described, named, wait_until_safe
+from raft_exporter.cli.restarted_servers import THIS_NODE, Restart, restarts_of
+from raft_exporter.cli.safe_to_restart import are_safe, described, named, wait_until_safe
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
@@ -93,9 +94,17 @@ def start(
     and caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
     lasts longer stays as it is.
     """
-    clients = _whole_host(sidecars, member) if whole_host else sidecars.meant_by(member)
-    # The maintenance of a server that is not restarted would not end by itself. So the others only agree.
-    agreeing = {} if whole_host else {system: clients.pop(system) for system in list(clients)[1:]}
+    if whole_host:
+        clients = _whole_host(sidecars, member)
+    else:
+        chosen = sidecars.system_of(member)
+        clients = {chosen: sidecars.all()[chosen]}
+
+    def agreeing() -> Restart:
+        """Return the servers that only agree. Unless they restart, a maintenance would not end by itself."""
+        servers = restarts_of(sidecars, [member])[member]
+        return {system: each for system, each in servers.items() if system and system not in clients}
+
     began = time.monotonic()
     turns: dict[str, _Turn] = {}
     with ExitStack() as undo:
@@ -103,7 +112,7 @@ def start(
         for system, client in clients.items():
             left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
             turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
-            advice = _wait_for_turns(turns, agreeing, member, left)
+            advice = _wait_for_turns(turns, agreeing, left)
             if not are_safe(advice.values()):
                 break
         else:
@@ -115,10 +124,9 @@ def start(
     for system, turn in turns.items():
         terminal.show(*described({system: advice[system]}), Paragraph(_muted(turn.override, own=turn.is_own)))
         _warn_if_local(turn.client, advice[system], turn.override)
-    for system in agreeing:
-        terminal.show(
-            Paragraph(f"{named(advice[system], system)} is not muted. To mute it, add --system {system}.")
-        )
+    for system in (each for each in advice if each not in turns):
+        name = named(advice[system], system)
+        terminal.show(Paragraph(f"{name} is not muted. To mute it, use its name with --system {system}."))
 
 
 @maintenance.command(epilog="Example: raft-exporter maintenance end n2")
@@ -193,7 +201,7 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
 
 
 def _wait_for_turns(
-    turns: Mapping[str, _Turn], agreeing: Mapping[str, SidecarClient], member: str, patience: float
+    turns: Mapping[str, _Turn], agreeing: Callable[[], Restart], patience: float
 ) -> dict[str, RestartAdvice]:
     """Return the advice of each system. It is safe only if the other sidecars have reserved the restart."""
 
@@ -202,7 +210,7 @@ def _wait_for_turns(
         return replace(advice, safe=False, reasons=(advice.not_reserved,)) if _is_pending(advice) else advice
 
     def ask() -> dict[str, RestartAdvice]:
-        others = {system: client.restart_advice(member) for system, client in agreeing.items()}
+        others = {system: server.advice() for system, server in agreeing().items()}
         return {system: advice_of(turn) for system, turn in turns.items()} | others
 
     *_, last = turns.values()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from functools import partial
 from typing import Final
 
 import click
@@ -13,14 +12,13 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
+from raft_exporter.cli.restarted_servers import THIS_NODE, Restart, restarts_of, restarts_of_all_members
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
-from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.times import duration
-from raft_exporter.web.client import SidecarClient
 
 _CONFIRMED_AFTER: Final = 2.0
 """Seconds for which it must be safe: a member that has just stopped is not detected immediately."""
@@ -28,9 +26,6 @@ _CONFIRMED_AFTER: Final = 2.0
 _INTERVAL: Final = 0.5
 _REPEAT: Final = 60.0
 """Seconds after which the wait is reported again."""
-
-THIS_NODE: Final = ""
-"""The name that the API uses for the node of the sidecar."""
 
 
 @click.command(epilog="Example: raft-exporter safe-to-restart n2 --wait 10m")
@@ -55,21 +50,21 @@ def safe_to_restart(
 ) -> None:
     """Check that a restart of a server keeps the quorum.
 
-    MEMBER is its id, name, address or host. Default: the server of this sidecar, or all servers of a host
-    with several template units. The exit code is 1 if a restart is not safe now, and the output says why. All
-    other voters must be online, and their logs known and up to date. Only clusters of seven or more voters
-    may have another failure.
+    MEMBER is its id, name, address or host. Default: the server of this sidecar. With several template units,
+    each system with a server on the member's host must allow the restart. The exit code is 1 if a restart is
+    not safe now, and the output says why. All other voters must be online, and their logs known and up to
+    date. Only clusters of seven or more voters may have another failure.
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
-    if choose and not members:
-        client = sidecars.one()
-        ask, clients = partial(_next_of_all, client), {client}
-    else:
-        asked = {member: sidecars.meant_by(member) for member in members} or {THIS_NODE: sidecars.all()}
-        ask = partial(next_advice, asked)
-        clients = {client for systems in asked.values() for client in systems.values()}
-    advice = wait_until_safe(ask, max(patience, *(each.first_seconds_left() for each in clients)))
+
+    def ask() -> dict[str, RestartAdvice]:
+        if choose and not members:
+            return next_advice(restarts_of_all_members(sidecars))
+        return next_advice(restarts_of(sidecars, members or [THIS_NODE]))
+
+    starting = (each.first_seconds_left() for each in sidecars.all().values())
+    advice = wait_until_safe(ask, max(patience, *starting))
     if choose and are_safe(advice.values()):
         show(_of_first_system(advice).id)
         for unchecked in filter(None, (each.unchecked for each in advice.values())):
@@ -112,35 +107,23 @@ def _lines(advice: RestartAdvice) -> list[str]:
     return lines
 
 
-def next_advice(members: Mapping[str, Mapping[str, SidecarClient]]) -> dict[str, RestartAdvice]:
-    """Return the advice of each system for the member to restart next. ``members`` has the sidecars of each.
+def next_advice(restarts: Mapping[str, Restart]) -> dict[str, RestartAdvice]:
+    """Return the advice of each system for the member to restart next.
 
-    Its id is the name in ``members``, so that a script finds it in its list.
+    Its id is the member's name in ``restarts``, so that a script finds it in its list.
     """
     advice = [
-        {system: _advice_of(client, name) for system, client in clients.items()}
-        for name, clients in members.items()
+        {system: replace(server.advice(), id=name) for system, server in servers.items()}
+        for name, servers in restarts.items()
     ]
     urgent = [each for each in advice if _of_first_system(each).urgent]
     first = urgent or [each for each in advice if not _of_first_system(each).leader] or advice
     return next((each for each in first if are_safe(each.values())), first[0])
 
 
-def _advice_of(client: SidecarClient, name: str) -> RestartAdvice:
-    advice = client.restart_advice(name)
-    return replace(advice, id=name, reasons=tuple(for_system(each, client.system) for each in advice.reasons))
-
-
 def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
     """Return the advice of the first system, which decides the order."""
     return next(iter(advice.values()))
-
-
-def _next_of_all(client: SidecarClient) -> dict[str, RestartAdvice]:
-    members = {member.id: {"": client} for member in client.cluster().members if not member.removed}
-    if not members:
-        raise ClientError(f"{client.label} does not know the members yet")
-    return next_advice(members)
 
 
 def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:

@@ -57,21 +57,32 @@ class SidecarChoice:
         return {} if self.url or self.system or len(self._on_host) < 2 else self._by_system()
 
     def one(self, member: str = "") -> SidecarClient:
-        """Return the chosen sidecar, by default the first that ``member`` can mean. Name the others."""
+        """Return the chosen sidecar, by default that of ``system_of(member)``. Name the others."""
         if self.system:
             return self._of_system(self.system)
         first = next((each for each in self._on_host if each.port is not None), None)
         if first and self.candidates:
-            client, *_ = (self._matching(member) or self.candidates).values()
+            client = self.candidates[self.system_of(member)]
         else:
             client = self._connect(self.url or (first.url if first else local_url()))
         if len(self._on_host) > 1 and is_on_host(client.url):
             self._name_the_others(client.url)
         return client
 
-    def meant_by(self, member: str) -> dict[str, SidecarClient]:
-        """Return each sidecar whose server a name can mean, by system. The default one has an empty name."""
-        return self._matching(member) or {"": self._default}
+    def system_of(self, member: str) -> str:
+        """Return the system that gets the overrides of a member. Empty without :attr:`candidates`.
+
+        It is the only system with exactly this name. Otherwise, it is the first one that the name fits, or
+        whose sidecar can't list its members.
+        """
+        members = {system: _members_of(each) for system, each in self.candidates.items()} if member else {}
+        fitting = [system for system, known in members.items() if not known or find_members(known, member)]
+        exact = [
+            system for system in fitting if any(member in {each.id, each.name} for each in members[system])
+        ]
+        if len(exact) == 1 and all(members.values()):
+            return exact[0]
+        return next(iter(fitting or self.candidates), "")
 
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
         """Return all sidecars of this host, by the name of their system. A single one has an empty name.
@@ -80,7 +91,7 @@ class SidecarChoice:
         """
         if with_copies and len(self._all) > 1:
             return self._by_system()
-        return self.candidates or {"": self.one()}
+        return self.candidates or {"": self._default}
 
     def _by_system(self) -> dict[str, SidecarClient]:
         clients: dict[str, SidecarClient] = {}
@@ -112,30 +123,6 @@ class SidecarChoice:
     @functools.cached_property
     def _default(self) -> SidecarClient:
         return self.one()
-
-    @functools.cached_property
-    def _members(self) -> dict[str, Sequence[MemberView]]:
-        return {system: _members_of(client) for system, client in self.candidates.items()}
-
-    def _matching(self, name: str) -> dict[str, SidecarClient]:
-        """Return the candidates that have a member with this name, or that can't list their members.
-
-        The first one gets the overrides: a single exact match, or else the one with the lowest port. Only
-        Nomad's name with its region excludes the others, because any other name can be that of the host.
-        """
-        if not name:
-            return {}
-        members = self._members
-        fitting = [system for system, known in members.items() if not known or find_members(known, name)]
-        exact = [
-            system for system in fitting if any(name in {each.id, each.name} for each in members[system])
-        ]
-        if len(exact) == 1 and all(members.values()):
-            fitting = exact if "." in name and self._is_nomad(exact[0]) else [*exact, *fitting]
-        return {system: self.candidates[system] for system in fitting}
-
-    def _is_nomad(self, system: str) -> bool:
-        return (_system_of(self.candidates[system]) or system) == "nomad"
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:

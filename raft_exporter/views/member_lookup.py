@@ -1,4 +1,4 @@
-"""Finds the members that a name fits. All routes of the API use it, and so do the commands."""
+"""Finds members by a name or by their host. All routes of the API use it, and so do the commands."""
 
 from __future__ import annotations
 
@@ -44,10 +44,46 @@ def with_addresses(members: Sequence[MemberView]) -> str:
     return ", ".join(listed + ["..."] * (len(members) > _LISTED))
 
 
-def _fits(member: MemberView, text: str) -> bool:
+def has_address(member: MemberView, text: str) -> bool:
+    """Return whether a text is the address of a member, or the host in that address."""
     host, port = _split(text)
     own_host, own_port = _split(member.address)
-    return (port in {None, own_port} and _same_host(host, own_host)) or _same_host(text, member.name)
+    return port in {None, own_port} and _same_host(host, own_host)
+
+
+def on_same_host(one: MemberView, other: MemberView) -> bool:
+    """Return whether two members share a host, as two sidecars on this host report them."""
+    return (one.own and other.own) or _same_host(_host(one), _host(other))
+
+
+def maybe_on_same_host(
+    member: MemberView, cluster: Sequence[MemberView], others: Sequence[MemberView]
+) -> list[MemberView]:
+    """Return those members of another cluster, ``others``, that are not known to be on a different host.
+
+    ``member`` belongs to ``cluster``. A host can have several addresses, so different addresses prove
+    different hosts only if both are of one kind, and the clusters have some host address in common. For
+    example, vault-2.example.org can be 10.0.0.2. So can 192.168.0.2, if Vault has a network of its own.
+    """
+    share_network = any(_same_host(_host(one), _host(other)) for one in cluster for other in others)
+    return [
+        each
+        for each in others
+        if not (each.own and any(one.own for one in cluster))
+        and not (share_network and _kind(_host(each)) == _kind(_host(member)))
+    ]
+
+
+def _fits(member: MemberView, text: str) -> bool:
+    return has_address(member, text) or _same_host(text, member.name)
+
+
+def _host(member: MemberView) -> str:
+    return _key(_split(member.address)[0])
+
+
+def _kind(host: str) -> str:
+    return f"IPv{ipaddress.ip_address(host).version}" if _is_ip(host) else "name"
 
 
 def _split(address: str) -> tuple[str, int | None]:

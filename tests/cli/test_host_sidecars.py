@@ -24,11 +24,13 @@ START = ("maintenance", "start", "--whole-host", "--author", "ann", "--wait", "1
 
 class Sidecar(FakeSidecar):
     reasons = ()
+    allowed = ()
+    """The members for which ``reasons`` do not count, as for one that is already down."""
 
     def restart_advice(self, peer):
-        return replace(
-            super().restart_advice(peer), safe=not self.reasons, reasons=self.reasons, away_seconds=None
-        )
+        advice = super().restart_advice(peer)
+        reasons = () if advice.id in self.allowed else self.reasons
+        return replace(advice, safe=not reasons, reasons=reasons, away_seconds=None)
 
     def muted(self):
         return [each.peer for each in self.overrides.active()]
@@ -69,12 +71,21 @@ def both(start):
     return start(CONSUL, 19641), start(NOMAD, 19642)
 
 
+def at(name, host, port=7000):
+    return replace(member(name), address=f"{host}:{port}")
+
+
+def numbered(name, host="10.0.0.{}", numbers=(1, 2, 3)):
+    """Return a cluster. In ``name`` and ``host``, {} stands for the number of a member."""
+    return cluster(*(at(name.format(each), host.format(each), 7000 + each) for each in numbers))
+
+
 @pytest.fixture
 def named(both):
     """Nomad's names end with its region, and only Consul runs on n4."""
     consul, nomad = both
-    consul.view = cluster(*(member(f"n{number}") for number in (1, 2, 3, 4)))
-    nomad.view = cluster(*(member(f"n{number}.global") for number in (1, 2, 3, 5)))
+    consul.view = numbered("n{}", numbers=(1, 2, 3, 4))
+    nomad.view = numbered("n{}.global", numbers=(1, 2, 3, 5))
     return both
 
 
@@ -142,7 +153,7 @@ def test_the_plain_unit_and_a_configured_socket_count_beside_an_instance(start):
     ]
 
 
-@pytest.mark.parametrize("command", ["status", "safe-to-restart --next", "health", "maintenance start"])
+@pytest.mark.parametrize("command", ["status", "health"])
 def test_other_commands_ask_the_lowest_port_and_name_the_others(start, command):
     start(CONSUL, 19642).reasons = ("n3 is offline.",)
     start(NOMAD, 19641)
@@ -158,6 +169,7 @@ def test_other_commands_ask_the_lowest_port_and_name_the_others(start, command):
     ("name", "codes"),
     [
         ("n2.global", [0, 1]),
+        ("10.0.0.2", [1, 1]),
         ("n2", [1, 1]),
         ("N2", [1, 1]),
         ("n4", [1, 0]),
@@ -193,6 +205,106 @@ def test_a_host_name_asks_both_systems_and_only_nomads_own_name_selects_one(star
     assert run("maintenance", "start", host).exit_code == 0
     exact = next(each for each in systems if each != "nomad")
     assert [system for system, sidecar in sidecars.items() if sidecar.muted()] == [exact]
+
+
+RESTARTS = ["safe-to-restart", "safe-to-restart --next", "maintenance start --wait 0s"]
+
+
+@pytest.fixture
+def nomad_and_vault(start):
+    """Vault has node ids of its own, and vault-3 is down."""
+    nomad, vault = start(NOMAD, 19641), start("raft-exporter@vault", 19642)
+    nomad.view, vault.view = numbered("n{}.global"), numbered("vault-{}")
+    vault.reasons, vault.allowed = ("vault-3 is offline.",), ("vault-3",)
+    return nomad, vault
+
+
+@pytest.mark.parametrize("command", RESTARTS)
+def test_a_restart_needs_the_yes_of_a_system_with_another_name_at_that_address(nomad_and_vault, command):
+    result = run(*command.split(), "n2")
+    assert result.stdout == "vault-2 (vault) can't be restarted now:\n- vault-3 is offline.\n"
+    assert (result.exit_code, [each.muted() for each in nomad_and_vault]) == (1, [[], []])
+    for allowed in ("n3", "n2.global", "n2 --system nomad"):
+        assert run(*command.split(), *allowed.split()).exit_code == 0
+
+
+@pytest.mark.usefixtures("nomad_and_vault")
+def test_next_chooses_the_host_that_all_systems_allow():
+    assert printed("safe-to-restart", "--next", "n1", "n2", "n3") == "n3\n"
+    assert printed("safe-to-restart", "--next") == "n3.global\n"
+
+
+def test_a_maintenance_of_this_node_needs_the_yes_of_each_system(nomad_and_vault):
+    nomad, vault = nomad_and_vault
+    assert run("maintenance", "start").stdout.startswith("vault-1 (vault) can't be restarted now")
+    vault.reasons = ()
+    assert run("maintenance", "start").exit_code == 0
+    assert (nomad.muted(), vault.muted()) == (["n1.global"], [])
+
+
+@pytest.mark.parametrize(
+    ("name", "muted", "other"),
+    [("n3", [["n3.global"], []], "vault-3 (vault)"), ("vault-3", [[], ["vault-3"]], "n3.global (nomad)")],
+)
+def test_a_system_that_is_found_by_its_address_gets_no_override(nomad_and_vault, name, muted, other):
+    assert f"{other} is not muted" in run("maintenance", "start", name).stdout
+    assert [each.muted() for each in nomad_and_vault] == muted
+
+
+@pytest.mark.parametrize("command", RESTARTS)
+@pytest.mark.parametrize("host", ["vault-{}.example.org", "192.168.0.{}", "[fd00::{}]", "127.0.0.1"])
+def test_addresses_that_cannot_be_compared_need_a_yes_for_each_possible_member(
+    nomad_and_vault, command, host
+):
+    _, vault = nomad_and_vault
+    vault.view = numbered("vault-{}", host)
+    result = run(*command.split(), "n3")
+    assert (result.exit_code, "The addresses do not show" in result.stdout) == (1, True)
+    vault.allowed = ("vault-2", "vault-3")  # vault-1 is on this host, with n1
+    assert run(*command.split(), "n3").exit_code == 0
+    assert run(*command.split(), "n1").stdout.startswith("vault-1 (vault) can't be restarted now")
+
+
+def test_one_host_name_among_ip_addresses_can_be_any_host(nomad_and_vault):
+    _, vault = nomad_and_vault
+    vault.view = cluster(at("vault-1", "10.0.0.1"), at("vault-2", "b.example.org"), at("vault-3", "10.0.0.3"))
+    assert [run("safe-to-restart", name).exit_code for name in ("n2", "n3")] == [1, 0]
+
+
+def test_several_members_on_one_address_must_all_be_safe(nomad_and_vault):
+    nomad, vault = nomad_and_vault
+    nomad.view, vault.view = numbered("n{}.global", "127.0.0.1"), numbered("vault-{}", "127.0.0.1")
+    assert run("safe-to-restart", "n3").exit_code == 1
+    vault.reasons = ()
+    assert "vault-1 or vault-2 or vault-3 (vault) can be restarted now." in printed("safe-to-restart", "n3")
+
+
+def test_an_address_that_nomad_uses_as_a_name_does_not_select_nomad(nomad_and_vault):
+    nomad_and_vault[0].view = numbered("10.0.0.{}")
+    assert run("safe-to-restart", "10.0.0.2").stdout.startswith("vault-2 (vault) can't be restarted now")
+
+
+def test_a_name_that_two_systems_have_on_different_hosts_is_an_error(nomad_and_vault):
+    _, vault = nomad_and_vault
+    vault.view = cluster(at("n1", "10.0.0.1"), at("n3", "10.0.0.2"), at("n2", "10.0.0.3"))
+    vault.allowed = ("n2",)
+    assert "'n2' is on different hosts in vault and nomad: add --system" in failure("safe-to-restart", "n2")
+
+
+@pytest.mark.usefixtures("nomad_and_vault")
+def test_a_name_that_no_system_has_is_one_line():
+    assert "vault-3 at 10.0.0.3:7003), got 'n9'" in failure("safe-to-restart", "n9", "--wait", "1m")
+
+
+@pytest.mark.parametrize("late", [0, 1])
+@pytest.mark.parametrize(("name", "code"), [("n2", 1), ("n3", 0)])
+def test_a_sidecar_that_learns_its_members_during_the_wait_counts(nomad_and_vault, clock, late, name, code):
+    sidecar = nomad_and_vault[late]
+    view = sidecar.view
+    sidecar.view = replace(view, members=view.members[:1], quorum=replace(view.quorum, voters=0))
+    clock.at = [(20.0, lambda: setattr(sidecar, "view", view))]
+    result = run("safe-to-restart", name, "--wait", "1m")
+    assert (result.exit_code, "does not know the members yet" in result.stderr) == (code, True)
 
 
 def test_a_pipe_gets_only_ok_if_all_systems_are_ok(both):

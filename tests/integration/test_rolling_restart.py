@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from lab.raftnodes.cluster import Settings
+from raft_exporter.cli.restarted_servers import RestartedServer
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.writer import Writer
@@ -19,7 +20,7 @@ pytestmark = pytest.mark.lab
 
 
 def advice_of(client, members):
-    return next_advice({member: {"": client} for member in members})
+    return next_advice({member: {"": RestartedServer(client, [member])} for member in members})
 
 
 @pytest.fixture(scope="module")

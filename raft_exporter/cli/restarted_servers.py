@@ -1,0 +1,142 @@
+"""Finds the servers that a restart can stop, on hosts that run several systems.
+
+A name such as n2 can mean the host, and its reboot stops one server of each system. So each system with a
+member on that host must allow the restart, even if it calls that member vault-2.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final, NamedTuple, TypeAlias
+
+from msgspec.structs import replace
+
+from raft_exporter.cli.sidecar_options import SidecarChoice
+from raft_exporter.health.advice.restart import RestartAdvice
+from raft_exporter.health.inputs.templates import for_system
+from raft_exporter.runtime.errors import ClientError, UnknownMemberError
+from raft_exporter.runtime.text import shown
+from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.member_lookup import (
+    find_members,
+    has_address,
+    maybe_on_same_host,
+    on_same_host,
+    with_addresses,
+)
+from raft_exporter.web.client import SidecarClient
+
+THIS_NODE: Final = ""
+"""The name that the API uses for the node of the sidecar."""
+
+_UNCERTAIN: Final = (
+    "The addresses do not show whether the restart stops this server. "
+    "If you restart only one system, select it with --system."
+)
+
+_Named: TypeAlias = Mapping[str, tuple[str, Sequence[MemberView]]]
+"""For each system that knows a name: that name, and the members that it fits."""
+
+
+class RestartedServer(NamedTuple):
+    """The server of one system that a restart stops.
+
+    ``peers`` has its name or id. If the addresses do not show which member it is, ``is_certain`` is False,
+    and ``peers`` has each member that it can be.
+    """
+
+    client: SidecarClient
+    peers: Sequence[str]
+    is_certain: bool = True
+
+    def advice(self) -> RestartAdvice:
+        """Return the advice of its sidecar. The restart is safe only if it is safe for each of ``peers``."""
+        answers = [self.client.restart_advice(peer) for peer in self.peers]
+        if refusal := next((each for each in answers if not each.safe), None):
+            reasons = [for_system(each, self.client.system) for each in refusal.reasons]
+            return replace(refusal, reasons=tuple(reasons if self.is_certain else [*reasons, _UNCERTAIN]))
+        if self.is_certain:
+            return answers[0]
+        return replace(answers[0], name=" or ".join(each.name for each in answers), leader=False, urgent="")
+
+
+Restart: TypeAlias = dict[str, RestartedServer]
+"""The servers that one restart stops, by system. The first system decides the order of several restarts."""
+
+
+def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Restart]:
+    """Return the servers that the restart of each name stops.
+
+    ClientError if a sidecar of this host does not know its members, because any of them can be affected.
+    Call it again for each attempt, so that a sidecar counts as soon as it has started.
+    """
+    if not sidecars.candidates or THIS_NODE in names:
+        clients = sidecars.all().items()
+        return {name: {system: RestartedServer(each, [name]) for system, each in clients} for name in names}
+    views = _views(sidecars.candidates)
+    restarts = {}
+    for name in names:
+        found = {system: find_members(view.members, name) for system, view in views.items()}
+        named = {system: (name, members) for system, members in found.items() if members}
+        exact = [system for system in named if any(name in {each.id, each.name} for each in found[system])]
+        if not named:
+            known = with_addresses([each for view in views.values() for each in view.members])
+            raise UnknownMemberError(f"expected a member of a cluster ({known}), got {shown(name)}")
+        if len(exact) == 1 and _is_name_with_region(name, exact[0], views[exact[0]]):
+            restarts[name] = {exact[0]: RestartedServer(sidecars.candidates[exact[0]], [name])}
+        else:
+            first = {exact[0]: named[exact[0]]} if len(exact) == 1 else {}
+            restarts[name] = _with_other_systems(sidecars.candidates, views, first | named)
+    return restarts
+
+
+def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, Restart]:
+    """Return the same for each member of the first system, by its id."""
+    clients = sidecars.all()
+    views = _views(clients)
+    system, view = next(iter(views.items()))
+    return {
+        each.id: _with_other_systems(clients, views, {system: (each.id, [each])})
+        for each in view.members
+        if not each.removed
+    }
+
+
+def _views(clients: Mapping[str, SidecarClient]) -> dict[str, ClusterView]:
+    views = {system: client.cluster() for system, client in clients.items()}
+    for system, view in views.items():
+        # Until a sidecar knows the voters, it lists at most its own node.
+        if all(each.removed for each in view.members) or (len(views) > 1 and not view.quorum.voters):
+            raise ClientError(f"{clients[system].label} does not know the members yet")
+    return views
+
+
+def _is_name_with_region(name: str, system: str, view: ClusterView) -> bool:
+    """Return whether an exact name is Nomad's, such as n2.global. Any other name can be that of the host."""
+    is_address = any(has_address(each, name) for each in view.members)
+    return (view.node.system or system) == "nomad" and "." in name and not is_address
+
+
+def _with_other_systems(
+    clients: Mapping[str, SidecarClient], views: Mapping[str, ClusterView], named: _Named
+) -> Restart:
+    """Return the named servers, and after them those of the other systems on the same host."""
+    restart = {system: RestartedServer(clients[system], [name]) for system, (name, _) in named.items()}
+    for system, view in views.items():
+        anchors = [
+            (each, views[other].members) for other in named.keys() - {system} for each in named[other][1]
+        ]
+        members = [each for each in view.members if not each.removed]
+        same = [each for each in members if any(on_same_host(anchor, each) for anchor, _ in anchors)]
+        if system in named:
+            name, found = named[system]
+            if same and not any(each in same or each.removed for each in found):
+                systems = " and ".join(named)
+                raise UnknownMemberError(f"{shown(name)} is on different hosts in {systems}: add --system")
+        elif possible := same or [
+            each
+            for each in members
+            if all(each in maybe_on_same_host(anchor, cluster, members) for anchor, cluster in anchors)
+        ]:
+            restart[system] = RestartedServer(clients[system], [each.id for each in possible], len(same) == 1)
+    return restart
