@@ -45,7 +45,7 @@ class SidecarChoice:
     """The sidecars that a command can ask. ``url`` and ``system`` are None without their options."""
 
     def __init__(self, url: str | None, system: str | None, tls: TlsConfig) -> None:
-        self.url, self.system = url, system
+        self.url, self.system, self.tls = url, system, tls
         self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []

@@ -44,7 +44,8 @@ _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
     "--node",
     metavar="URL",
     help="Ask the API of Vault, OpenBao, Consul or Nomad once, without a sidecar. The token and the TLS "
-    "settings come from the usual variables. The exit code is 1 if the members are unknown.",
+    "settings come from the usual variables, or from --ca-file, --cert-file and --key-file. The exit code "
+    "is 1 if the autopilot does not report the members, as without a leader.",
 )
 @with_choice
 def status(
@@ -55,16 +56,19 @@ def status(
     Shows the failure tolerance, the problems and the members, as one sidecar sees them. lag: log entries that
     a member lacks.
     """
+    console = Terminal()
+    if not (details or watch) and console.is_unlimited:  # the bars of --details need a width
+        console.width = _PIPE_WIDTH
     if node is not None:
         if watch or as_json or details or sidecars.url or sidecars.system:
             raise click.UsageError("--node can't be used with --json, --watch, --details, --url or --system")
         from raft_exporter.cli.first_look.command import first_look  # noqa: PLC0415 - aiohttp loads slowly
 
-        first_look(node)
+        first_look(node, sidecars.tls, console)
         return
     if watch and as_json:
         raise click.UsageError("expected either --watch or --json")
-    client, console = sidecars.one(), Terminal()
+    client = sidecars.one()
     if watch:
         signal.signal(signal.SIGTERM, signal.default_int_handler)  # restore the terminal on SIGTERM too
         watcher = Watcher(client, details=details)
@@ -75,9 +79,17 @@ def status(
     elif as_json:
         show_json(client.cluster())
     else:
-        if console.is_unlimited and not details:  # the bars of --details need a width
-            console.width = _PIPE_WIDTH
-        console.print(Screen(client.cluster(), details=details))
+        console.print(Screen(_cluster(client), details=details))
+
+
+def _cluster(client: SidecarClient) -> ClusterView:
+    """Return the state of the cluster. If no sidecar runs, the error also names the first look."""
+    try:
+        return client.cluster()
+    except ClientError as error:
+        if hasattr(error, "__notes__"):  # the client adds a note only if nothing answers
+            error.add_note("To ask a server without a sidecar, use --node")
+        raise
 
 
 class Watcher:

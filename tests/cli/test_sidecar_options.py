@@ -57,7 +57,8 @@ def test_credentials_in_the_url_are_rejected(command, url):
 def test_an_unreachable_sidecar_is_a_one_line_error(sidecar, command):
     with sidecar.restarted():
         error = failure(*command.split())
-    assert error == f"raft-exporter: {NO_QUERY}: {REFUSED}"
+    first_look = ". To ask a server without a sidecar, use --node" if command == "status" else ""
+    assert error == f"raft-exporter: {NO_QUERY}: {REFUSED}{first_look}"
 
 
 @pytest.mark.parametrize(

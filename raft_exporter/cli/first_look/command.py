@@ -4,50 +4,83 @@ from __future__ import annotations
 
 import asyncio
 import os
+import re
 import sys
+from collections.abc import Sequence
+from typing import Final
 
 import click
 from rich.styled import Styled
+from rich.table import Table
 
+from raft_exporter.cli.first_look.account import ListedServer
+from raft_exporter.cli.first_look.ignored_settings import ignored_settings
 from raft_exporter.cli.first_look.request import look_at
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
+from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal, plain_table
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError
+from raft_exporter.views.times import UNKNOWN, duration
+
+_HEALTH: Final = {True: "passing", False: "failing", None: "unknown"}
+_POD_ADDRESS: Final = re.compile(r"-\d+\.[\w-]+-internal[.:]|\.svc[.:]")
+"""Fits the Raft address of a pod, such as vault-0.vault-internal:8201 in the Helm chart of Vault."""
+_EXAMPLE: Final = "a URL such as https://vault.example.org:8200"
 
 
-def first_look(node: str) -> None:
-    """Print the account of the server at a URL. Exit with 1 if it gives none."""
+def first_look(node: str, flags: TlsConfig, terminal: Terminal) -> None:
+    """Print the account of the server at a URL. Exit with 1 unless it comes from the autopilot.
+
+    ``flags`` has the TLS files from the command line.
+    """
     url = _url(node)
-    system, account = asyncio.run(look_at(url))
+    system, region, account = asyncio.run(look_at(url, flags))
+    if ignored := ignored_settings(system, url):
+        show(f"raft-exporter: {ignored}", err=True)
     leader = next((each.name for each in account.members if each.role == "leader"), "unknown")
-    tolerance = (
-        "unknown" if account.failure_tolerance is None or not account.members else account.failure_tolerance
-    )
-    terminal = Terminal()
+    tolerance = "unknown" if account.fault or account.failure_tolerance is None else account.failure_tolerance
+    where = f"{url}, region {region}" if region else url
     terminal.show(
-        Styled(f"{system.title} at {url}: leader {leader}, failure tolerance {tolerance}", "bold"), ""
+        Styled(f"{system.title} at {where}: leader {leader}, failure tolerance {tolerance}", "bold"), ""
     )
     if account.members:
-        table = plain_table("member", "role", "autopilot", "address")
-        for each in account.members:
-            table.add_row(*each, style="red" if each.autopilot == "failing" else "")
-        terminal.print(table)
-        terminal.show(
-            "",
-            "This is the servers' own account, so do not use it to decide on a restart.",
-            "A dead server can pass for about a minute, and is not listed after its removal.",
-        )
-    else:
-        terminal.show(
-            f"The members are unknown: {account.why_unknown}.", "Writes may be blocked. Try one.", ""
-        )
-    terminal.show(
-        "Sidecars also detect a hung leader, show why a member is missing, and work without a quorum.",
-        "To add one, run this on a server: sudo -E raft-exporter setup",
-    )
-    if not account.members:
+        terminal.print(_table(account.members))
+        terminal.show("")
+    if account.fault:
+        unknown = "The state of the members is" if account.members else "The members are"
+        terminal.show(f"{unknown} unknown: {account.fault}.", "Writes may be blocked. Try one.")
         sys.exit(1)
+    terminal.show(
+        "A dead server can pass for a minute, so do not base a restart on this.", *_next_step(account.members)
+    )
+
+
+def _table(members: Sequence[ListedServer]) -> Table:
+    table = plain_table("member", "role", "autopilot", "address", "contact", "index", "version")
+    for each in sorted(members, key=lambda each: each.name):
+        table.add_row(
+            each.name,
+            each.role,
+            _HEALTH[each.healthy],
+            each.address or UNKNOWN,
+            duration(each.contact_seconds),
+            UNKNOWN if each.last_index is None else str(each.last_index),
+            each.version or UNKNOWN,
+            style="red" if each.healthy is False else "",
+        )
+    return table
+
+
+def _next_step(members: Sequence[ListedServer]) -> list[str]:
+    """``setup`` needs systemd, so it does not work in a pod."""
+    if any(_POD_ADDRESS.search(each.address) for each in members):
+        return ["To add sidecars to these pods, see docs/kubernetes.md."]
+    return [
+        "To add a sidecar, install the package on a server, and run:",
+        "  sudo -E raft-exporter setup --cluster prod",
+    ]
 
 
 def _url(text: str) -> str:
@@ -59,4 +92,5 @@ def _url(text: str) -> str:
             return parse_api_url(text)
         except ConfigError as error:
             raise click.BadParameter(str(error), param_hint="--node") from error
-    raise click.BadParameter("expected a URL such as https://vault.example.org:8200", param_hint="--node")
+    unsupported = "Unix sockets (unix://) are not supported: " if text.startswith("unix:") else ""
+    raise click.BadParameter(f"{unsupported}expected {_EXAMPLE}", param_hint="--node")

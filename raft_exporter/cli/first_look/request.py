@@ -3,65 +3,89 @@
 from __future__ import annotations
 
 import asyncio
-import ipaddress
 import os
 import re
-from contextlib import suppress
-from typing import Final
+import ssl
+from pathlib import Path
+from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
 import aiohttp
+from msgspec.structs import replace
 
-from raft_exporter.cli.first_look.account import Account, of_agent, of_vault
-from raft_exporter.cli.host_setup.shell import address_variables, shell_context, stored_token
+from raft_exporter.cli.first_look import agent_account, vault_account
+from raft_exporter.cli.first_look.account import Account
+from raft_exporter.cli.first_look.ignored_settings import ignored_settings
+from raft_exporter.cli.first_look.shell_token import needs_token, token_for
+from raft_exporter.cli.host_setup.files import CA, read_pem
+from raft_exporter.cli.host_setup.shell import tls_files
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError, NodeError
-from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.registry import detect_system
-from raft_exporter.sources.node_api.vault_answers import ask_health, ask_seal_status
+from raft_exporter.sources.node_api.vault_answers import SEAL_STATUS, ask_health, ask_seal_status
+from raft_exporter.sources.tls import tls_context
 
-_TIMEOUT: Final = 7.0
-"""Seconds for all requests. With the start on a busy host, the command then ends within ten."""
+_TIMEOUT: Final = 6.0
+"""Seconds for all requests up to the autopilot's answer."""
+_MEMBERS_TIMEOUT: Final = 2.0
+"""Further seconds for the members, if that answer is missing. The command then still ends within ten."""
+_AGENTS: Final = {"consul", "nomad"}
+_FROM_BALANCER: Final = {502, 503, 504}
+"""The statuses with which a load balancer answers if no server passes its health check, or answers it."""
 _SETTINGS: Final = {
     "ca_file": "CACERT",
     "server_name": "TLS_SERVER_NAME",
     "cert_file": "CLIENT_CERT",
     "key_file": "CLIENT_KEY",
 }
-_PERMISSIONS: Final = {"consul": "operator:read", "nomad": "operator:read"}
-_OF_VAULT: Final = "read on sys/storage/raft/autopilot/state"
 
 
-async def look_at(url: str) -> tuple[ServerSystem, Account]:
-    """Return the system and its account. ClientError with the remedy if it can't be asked."""
+class Look(NamedTuple):
+    """What the server at a URL has answered. ``region`` is the Nomad region that was requested, or empty."""
+
+    system: ServerSystem
+    region: str
+    account: Account
+
+
+async def look_at(url: str, flags: TlsConfig) -> Look:
+    """Ask the server at a URL. ClientError with the remedy if it can't be asked.
+
+    ``flags`` has the TLS files from the command line. They take precedence over those of the shell.
+    """
     likely, deadline = _likely_system(url), asyncio.get_running_loop().time() + _TIMEOUT
-    context = shell_context(likely) if url.startswith("https:") else None
+    tls = _with_flags(likely.variables[0].tls, flags)
+    context = _context(likely, tls) if url.startswith("https:") else None
     async with aiohttp.ClientSession() as session:
 
         def api(headers: dict[str, str]) -> Api:
-            return Api(session, url, _TIMEOUT, headers=headers, tls=likely.variables[0].tls, context=context)
+            return Api(session, url, _TIMEOUT, headers=headers, tls=tls, context=context)
 
         try:
             async with asyncio.timeout_at(deadline):
                 system, storage = await _identify(api({}))
         except (NodeError, TimeoutError) as error:
-            raise ClientError(f"{url}: {_with_remedy(error, likely)}") from error
+            raise _failure(url, likely, _with_remedy(error, likely, flags)) from error
         token = token_for(system, url)
-        ask = of_agent if system.name in _PERMISSIONS else of_vault
+        with_token = api({system.token_header: token.reveal()} if token else {})
+        region = os.environ.get("NOMAD_REGION", "") if system.name == "nomad" else ""
         try:
             async with asyncio.timeout_at(deadline):
-                account = await ask(api({system.token_header: token.reveal()} if token else {}))
+                account = await _autopilot_account(with_token, system, region)
         except (NodeError, TimeoutError) as error:
             if isinstance(error, NodeError) and error.reason == "permission" and storage == "raft":
-                raise ClientError(f"{url}: {_needs_token(system, was_sent=bool(token))}") from error
-            account = Account(why_unknown=_with_remedy(error, system))
+                raise _failure(url, system, needs_token(system, was_sent=bool(token))) from error
+            account = Account(fault=_with_remedy(error, system, flags))
+        if account.fault and system.name in _AGENTS:
+            members = await agent_account.configured_members(with_token.patient(_MEMBERS_TIMEOUT), region)
+            account = account._replace(members=members)
     if storage != "raft" and not account.members:  # with members, its ha_storage is Raft
         raise ClientError(
             f"{url}: this {system.title} uses the storage {storage!r}, not Raft. Try raft-exporter demo"
         )
-    return system, account
+    return Look(system, region, account)
 
 
 def _likely_system(url: str) -> ServerSystem:
@@ -78,9 +102,36 @@ def _likely_system(url: str) -> ServerSystem:
     return max((SERVER_SYSTEMS["vault"], *SERVER_SYSTEMS.values()), key=fit)
 
 
+def _with_flags(tls: TlsConfig, flags: TlsConfig) -> TlsConfig:
+    """A certificate and its key belong together, so --cert-file also replaces the key of the shell."""
+    client = flags if flags.cert_file else tls
+    return replace(
+        tls, ca_file=flags.ca_file or tls.ca_file, cert_file=client.cert_file, key_file=client.key_file
+    )
+
+
+def _context(system: ServerSystem, tls: TlsConfig) -> ssl.SSLContext:
+    """Read the CAs as ``setup`` does: from a file, or else from the directory that the shell names."""
+    authorities = None
+    if tls.ca_file:
+        authorities = read_pem(CA, Path(tls.ca_file)).text
+    elif system.variables[0].ca_path:
+        authorities = tls_files(system)[CA].text
+    return tls_context(replace(tls, ca_file=None), authorities)
+
+
 async def _identify(api: Api) -> tuple[ServerSystem, str]:
     """Return the system and the type of its storage."""
-    kind = await detect_system(api)
+    try:
+        kind = await detect_system(api)
+    except NodeError as error:
+        if error.reason == "malformed" and (status := (await api.get(SEAL_STATUS)).status) in _FROM_BALANCER:
+            raise NodeError(
+                "status",
+                f"status {status}, probably from a load balancer. The cluster may have no active server, "
+                "and writes may be blocked. Ask a server directly",
+            ) from error
+        raise
     if kind == "vault":
         return SERVER_SYSTEMS[(await ask_health(api)).product], (await ask_seal_status(api)).storage_type
     if kind not in SERVER_SYSTEMS:
@@ -88,34 +139,18 @@ async def _identify(api: Api) -> tuple[ServerSystem, str]:
     return SERVER_SYSTEMS[kind], "raft"
 
 
-def token_for(system: ServerSystem, url: str) -> Secret | None:
-    """A token goes only to the address in its own variable, or to loopback if that is not set."""
-    if with_token := [names for names in system.variables if names.secret]:
-        return next((names.secret for names in with_token if _is_address_of(names, url)), None)
-    stored = stored_token(system) if _is_address_of(address_variables(system), url) else None
-    return stored.token if stored else None
+async def _autopilot_account(api: Api, system: ServerSystem, region: str) -> Account:
+    if system.name in _AGENTS:
+        return await agent_account.autopilot_account(api, region)
+    return await vault_account.autopilot_account(api)
 
 
-def _is_address_of(names: Variables, url: str) -> bool:
-    return names.url == url if os.environ.get(names.address) else _is_loopback(url)
+def _failure(url: str, system: ServerSystem, reason: str) -> ClientError:
+    return ClientError(". ".join(filter(None, (f"{url}: {reason}", ignored_settings(system, url)))))
 
 
-def _is_loopback(url: str) -> bool:
-    host = urlsplit(url).hostname or ""
-    with suppress(ValueError):
-        return ipaddress.ip_address(host).is_loopback
-    return host == "localhost"
-
-
-def _needs_token(system: ServerSystem, *, was_sent: bool) -> str:
-    names, permission = system.variables[0], _PERMISSIONS.get(system.name, _OF_VAULT)
-    if was_sent:
-        return f"the server rejects the token. Set {names.token} to one with {permission}"
-    return f"it needs a token with {permission}. Set {names.token}, and set {names.address} to this URL"
-
-
-def _with_remedy(error: NodeError | TimeoutError, system: ServerSystem) -> str:
-    """The client names the keys of a sidecar's configuration. Here, variables take their place."""
+def _with_remedy(error: NodeError | TimeoutError, system: ServerSystem, flags: TlsConfig) -> str:
+    """The client names the keys of a sidecar's configuration. Here, flags or variables take their place."""
     if isinstance(error, TimeoutError):
         return f"no answer within {_TIMEOUT:g} s"
     texts = {
@@ -123,6 +158,10 @@ def _with_remedy(error: NodeError | TimeoutError, system: ServerSystem) -> str:
         "redirect": "the server redirects to another one. Ask the active server",
         "malformed": "expected an answer of Vault, OpenBao, Consul or Nomad",
     }
-    keys, prefix = rf"(?:node\.api\.tls\.)?({'|'.join(_SETTINGS)})", system.variables[0].prefix
-    without_path = re.sub(r"^/\S+: ", "", str(error))
-    return texts.get(error.reason) or re.sub(keys, lambda key: prefix + _SETTINGS[key[1]], without_path)
+
+    def setting(key: re.Match[str]) -> str:
+        is_flag = getattr(flags, key[1]) is not None
+        return f"--{key[1].replace('_', '-')}" if is_flag else system.variables[0].prefix + _SETTINGS[key[1]]
+
+    keys = rf"(?:node\.api\.tls\.)?({'|'.join(_SETTINGS)})"
+    return texts.get(error.reason) or re.sub(keys, setting, re.sub(r"^/\S+: ", "", str(error)))

@@ -1,0 +1,110 @@
+"""Asks Consul or Nomad for its members. Each server also tells them without a leader."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from http import HTTPStatus
+from typing import Final
+from urllib.parse import urlencode
+
+from msgspec import Struct, field
+from msgspec.json import Decoder
+
+from raft_exporter.cli.first_look.account import NO_LEADER, Account, ListedServer
+from raft_exporter.runtime.errors import NodeError
+from raft_exporter.sources.node_api.adapter import decode, read, successful
+from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, reports_unhealthy
+from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.hashicorp_agent import CONFIGURATION, LEADER, PEERS
+from raft_exporter.sources.raft_stats import Id, parse_go_duration
+
+_ROLES: Final = {True: "voter", False: "non-voter", None: "unknown"}
+_NO_NAME: Final = "(unknown)"
+"""The name that both systems report for a server that has left their gossip."""
+
+
+class _Server(Struct, frozen=True, rename="pascal"):
+    """A server in the autopilot's answer, or in the Raft configuration, which calls its name ``node``."""
+
+    id: Id = field(name="ID")
+    name: str = ""
+    node: str = ""
+    address: str = ""
+    leader: bool | None = None
+    voter: bool | None = None
+    healthy: bool | None = None
+    last_contact: str | None = None
+    last_index: int | None = None
+    version: str | None = None
+
+
+class _Servers(Struct, frozen=True, rename="pascal"):
+    servers: list[_Server] | None
+    failure_tolerance: int | None = None
+
+
+_SERVERS: Final = Decoder(_Servers)
+_PEERS: Final[Decoder[list[Id] | None]] = Decoder(list[Id] | None)
+
+
+async def autopilot_account(api: Api, region: str) -> Account:
+    """Return what the autopilot reports. ``region`` is Nomad's, or empty. NodeError if a request fails."""
+    # Without a leader, the request for the autopilot takes up to eight seconds.
+    if (await api.get(_in_region(LEADER, region))).body.strip() == b'""':
+        return Account(fault=NO_LEADER)
+    answer = await api.get(_in_region(AUTOPILOT, region))
+    if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
+        if b"No cluster leader" in answer.body:
+            return Account(fault=NO_LEADER)
+        if b"No path to region" in answer.body:
+            return Account(fault="the server knows no running server in the region that NOMAD_REGION names")
+    state = decode(
+        AUTOPILOT, answer if reports_unhealthy(answer) else successful(AUTOPILOT, answer), _SERVERS
+    )
+    members = [
+        ListedServer(
+            each.name or each.id,
+            "leader" if each.leader else _ROLES[each.voter],
+            each.address,
+            each.healthy,
+            parse_go_duration(each.last_contact or ""),
+            each.last_index,
+            each.version,
+        )
+        for each in state.servers or ()
+    ]
+    return Account(members, state.failure_tolerance, "" if members else "the autopilot lists no members")
+
+
+async def configured_members(api: Api, region: str) -> list[ListedServer]:
+    """Return the members in one server's own Raft configuration. The list is empty if it does not tell.
+
+    A server without a leader may be unable to check a token. So it is also asked for only the addresses,
+    which need no permission. No member is called the leader, because a server still names one that has died.
+    """
+    named, addresses = await asyncio.gather(_with_names(api, region), _only_addresses(api, region))
+    return named or addresses
+
+
+async def _with_names(api: Api, region: str) -> list[ListedServer]:
+    with suppress(NodeError):
+        servers = (await read(api, _in_region(CONFIGURATION, region), _SERVERS)).servers or ()
+        return [
+            ListedServer(
+                each.address if each.node in {"", _NO_NAME} else each.node, _ROLES[each.voter], each.address
+            )
+            for each in servers
+        ]
+    return []
+
+
+async def _only_addresses(api: Api, region: str) -> list[ListedServer]:
+    with suppress(NodeError):
+        addresses = await read(api, _in_region(PEERS, region), _PEERS) or ()
+        return [ListedServer(each, _ROLES[None], each) for each in addresses]
+    return []
+
+
+def _in_region(path: str, region: str) -> str:
+    return f"{path}{'&' if '?' in path else '?'}{urlencode({'region': region})}" if region else path
