@@ -173,7 +173,8 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
         hint = str(around.hints.get("id", "set node.id, or configure a source that reports it"))
         yield Check("node", False, f"unknown server id{kind}", hint)
     elif state.is_member is False:
-        hint = "let it join again; if it was removed on purpose, uninstall it and this sidecar"
+        step = "start it if it is stopped, and let it join again" if api_fails else "let it join again"
+        hint = f"{step}; if it was removed on purpose, uninstall it and this sidecar"
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", hint)
     else:
         name = state.names().get(node.id, node.id)

@@ -439,3 +439,10 @@ def test_a_lone_voter_at_a_loopback_address_gets_a_note_that_does_not_fail(addre
     state.take(Configuration(tuple(Server(f"n{n}", each) for n, each in enumerate(addresses))), 0.0)
     notes = [each for each in checks(state).values() if each.name == "Raft address"]
     assert [(each.ok, addresses[0] in each.text) for each in notes] == [(None, True)] * is_noted
+
+
+@pytest.mark.parametrize("is_down", [True, False])
+def test_a_removed_server_whose_api_is_down_is_first_started(is_down):
+    state = table("n2", "n3")
+    node = checks(state, sources=("node",) * is_down, node_error="Connection refused" * is_down)["node"]
+    assert (node.ok, node.hint.startswith("start it if it is stopped")) == (False, is_down)
