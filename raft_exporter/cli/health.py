@@ -42,11 +42,17 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
     else:
         word = headline(found.status, found.checks, found.confirming)
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
-        # They can also compare all output with ok.
-        is_bare = found.effect == Effect.HEALTHY and not sys.stdout.isatty()
-        if not is_bare:
+        is_terminal = sys.stdout.isatty()
+        is_bare = (
+            found.effect == Effect.HEALTHY and not is_terminal
+        )  # they can also compare all output with ok
+        # For people, the effect would be a second verdict. Each problem's text begins with its effect.
+        if not is_bare and not is_terminal:
             Terminal().show(EffectLine(found))
-        Terminal().show(*problems(found), *other_systems(sidecars, client, "health", only_problems=is_bare))
+        Terminal().show(
+            *problems(found, verdict=word if is_terminal else ""),
+            *other_systems(sidecars, client, "health", only_problems=is_bare),
+        )
     sys.exit(_EXIT_CODES[found.status])
 
 

@@ -1,5 +1,8 @@
 """The command ``health``."""
 
+import sys
+from types import SimpleNamespace
+
 import msgspec
 import pytest
 from msgspec.structs import replace
@@ -107,3 +110,27 @@ def test_a_sidecar_reports_that_it_has_just_started(sidecar):
 def test_the_effect_follows_the_first_word_but_a_script_gets_a_bare_ok(requests_mock, status, effect, lines):
     answer(requests_mock, "health", HealthView(status, (), effect=effect))
     assert run("health").output.splitlines() == lines
+
+
+@pytest.mark.parametrize(
+    ("checks", "effect", "starts"),
+    [
+        ((), "healthy", []),
+        ((replace(OFFLINE, notifies_in_seconds=50.0),), "restarting", ["n3 is offline.", "  Start"]),
+        (
+            (replace(OFFLINE, severity="critical"), OFFLINE),
+            "at_risk",
+            ["n3 is offline.", "  Start", "warning: n3 is offline.", "  Start"],
+        ),
+    ],
+)
+def test_a_terminal_gets_one_verdict(requests_mock, monkeypatch, checks, effect, starts):
+    stdout = SimpleNamespace(isatty=lambda: True)
+    monkeypatch.setattr("raft_exporter.cli.health.sys", SimpleNamespace(stdout=stdout, exit=sys.exit))
+    status = checks[0].severity if checks else "ok"
+    answer(requests_mock, "health", HealthView(status, checks, effect=effect))
+    first, *lines = run("health").output.splitlines()
+    assert (first, [line[: len(start)] for line, start in zip(lines, starts, strict=True)]) == (
+        status,
+        starts,
+    )

@@ -65,12 +65,16 @@ class EffectLine:
             )
 
 
-def problems(health: HealthView) -> Iterator[Paragraph]:
-    """Yield each incident, and below it the first step. Only an outage is red."""
+def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph]:
+    """Yield each incident, and below it the first step. Only an outage is red.
+
+    Each one begins with its stage. If the caller has shown a ``verdict``, such as "critical", the incidents
+    of that stage do not repeat it. Their text still says if they wait for a restart.
+    """
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):
         stage, style = ("waiting", "") if each.waits else (each.stage, styles[each.stage])
-        yield Paragraph(f"{stage}: {each.text}", style)
+        yield Paragraph(each.text if each.stage == verdict else f"{stage}: {each.text}", style)
         if each.step:
             yield Paragraph(each.step, indented=True)
         if each.related:
