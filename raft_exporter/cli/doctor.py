@@ -10,7 +10,6 @@ from typing import BinaryIO, Final
 
 import click
 from msgspec.structs import replace
-from rich.console import RenderableType
 from rich.styled import Styled
 from rich.table import Table
 
@@ -18,12 +17,11 @@ from raft_exporter.cli.diagnosis.context import from_files, from_sidecar
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import file_log
 from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog
-from raft_exporter.cli.diagnosis.sections import log_section
+from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
 from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services
 from raft_exporter.cli.host_sidecars import is_on_host
 from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
-from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
@@ -35,60 +33,70 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     False: ("FAIL", "bold red"),
     None: ("-", "dim"),
 }
-
-
-_Section = Sequence[RenderableType]
+_BLIND_SPOT: Final = "can't see"
+_UNUSED: Final = {NOT_USED, "not available"}
+"""The texts of the checks whose hint is about an optional part."""
 
 
 @click.command(epilog="Example: raft-exporter doctor")
+@click.option(
+    "--all", "show_all", is_flag=True, help="Show all checks and more of the log, even beyond one screen."
+)
 @click.option("--no-log", is_flag=True, help="Leave out all that comes from a log, as for a bug report.")
 @click.option("--unit", help="The server's systemd unit. Default: the one that starts a known program.")
 @click.option(
     "--log-file", type=click.File("rb"), help="Read the server log from this file, or - for standard input."
 )
 @with_choice
-def doctor(sidecars: SidecarChoice, *, no_log: bool, unit: str | None, log_file: BinaryIO | None) -> None:
+def doctor(
+    sidecars: SidecarChoice, *, show_all: bool, no_log: bool, unit: str | None, log_file: BinaryIO | None
+) -> None:
     """Show what is wrong, what has changed, and what the server log says.
 
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
-    fails, or the sidecar does not answer. In a pipe, it shows the journal only during a problem, and for an
-    hour after it.
+    fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
+    checks, but the journal only during a problem, and for an hour after it.
     """
     log = _read(log_file) if log_file and not no_log else None
+    is_brief = sys.stdout.isatty() and not show_all
     try:
         client = sidecars.one()
         checkup = client.checkup()
     except ClientError:
-        _show(*_without_sidecar(sidecars, unit, log, no_log=no_log))
+        show_sections(*_without_sidecar(sidecars, unit, log, no_log=no_log, is_brief=is_brief))
         raise
     server = checkup.server or checkup.troubled
-    diagnosis = Diagnosis(from_sidecar(client), is_troubled=checkup.troubled is not None)
-    diagnosis.log, elsewhere = log, _log_elsewhere(server, client) if server else []
+    is_here = server is not None and is_local_url(client.url) and server.host == socket.gethostname()
+    context = from_sidecar(client, is_beside_server=is_here)
+    diagnosis = Diagnosis(context, is_troubled=checkup.troubled is not None)
+    diagnosis.log, elsewhere = log, _log_elsewhere(server, client, is_here=is_here) if server else []
     if server and not elsewhere:
         diagnosis.read_host(_service(server, unit, client.system, checkup.checks), with_journal=not no_log)
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
-    evidence: list[_Section] = [diagnosis.changes()]
-    if log or (server and not no_log and (diagnosis.has_problem or sys.stdout.isatty())):
-        evidence.append(_log(diagnosis) if log or not elsewhere else elsewhere)
-    verdict = _verdict(checks, checkup.network, has_problem=diagnosis.has_problem)
-    first = (
-        [diagnosis.answer(client.system), *evidence, verdict]
-        if diagnosis.has_problem
-        else [verdict, *evidence]
-    )
-    _show(*first, *_other_checks(checks), [*other_systems(sidecars, client, "doctor")])
+    has_problem = diagnosis.has_problem
+    verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
+    if is_brief:
+        verdict += _summary(checks)
+    before = [
+        diagnosis.answer(client.system, is_brief=is_brief) if has_problem else verdict,
+        diagnosis.changes(is_brief=is_brief),
+    ]
+    after: list[Section] = [verdict] * has_problem
+    after += [*([] if is_brief else _other_checks(checks)), [*other_systems(sidecars, client, "doctor")]]
+    of_log: Section = []
+    if log or (server and not no_log and (has_problem or sys.stdout.isatty())):
+        fits = room_beside(*before, *after, has_problem=has_problem) if is_brief else None
+        of_log = diagnosis.log_excerpt(fits) if log or not elsewhere else elsewhere
+    show_sections(*before, of_log, *after)
     if any(each.ok is False for each in checks):
         sys.exit(1)
 
 
 def _read(file: BinaryIO) -> ServerLog:
     try:
-        log = file_log(file, str(getattr(file, "name", "<stdin>")))
+        return file_log(file, str(getattr(file, "name", "<stdin>")))
     except (OSError, ValueError) as error:
         raise click.BadParameter(str(error), param_hint="--log-file") from error
-    if not log.excerpt.last:
-        raise click.BadParameter("expected a log, got no lines", param_hint="--log-file")
-    return log
 
 
 def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]) -> HostService:
@@ -102,8 +110,8 @@ def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequ
 
 
 def _without_sidecar(
-    sidecars: SidecarChoice, unit: str | None, log: ServerLog | None, *, no_log: bool
-) -> Iterator[_Section]:
+    sidecars: SidecarChoice, unit: str | None, log: ServerLog | None, *, no_log: bool, is_brief: bool
+) -> Iterator[Section]:
     """Yield the parts about each server on this host."""
     services = []
     if sidecars.url is None or is_on_host(sidecars.url):
@@ -114,12 +122,15 @@ def _without_sidecar(
         if services:
             diagnosis.read_host(service, with_journal=not no_log)
         yield [f"This is about {service.program}."] * (len(services) > 1)
-        yield from (diagnosis.answer(""), diagnosis.changes(), [] if no_log else _log(diagnosis))
+        yield from (before := [diagnosis.answer("", is_brief=is_brief), diagnosis.changes(is_brief=is_brief)])
+        if not no_log:
+            fits = room_beside(*before, has_problem=True, servers=len(services) or 1) if is_brief else None
+            yield diagnosis.log_excerpt(fits)
 
 
-def _log_elsewhere(server: TroubledServer, client: SidecarClient) -> list[str]:
+def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bool) -> list[str]:
     """Return how to get the log if it is not here. One container can't read the log of another."""
-    if not is_local_url(client.url) or server.host != socket.gethostname():
+    if not is_here:
         return [
             for_system(f"To see the server log, run raft-exporter doctor on {server.host}.", client.system)
         ]
@@ -133,17 +144,7 @@ def _log_elsewhere(server: TroubledServer, client: SidecarClient) -> list[str]:
     ]
 
 
-def _log(diagnosis: Diagnosis) -> _Section:
-    log = diagnosis.log or ServerLog("journalctl --unit=UNIT")
-    if log.excerpt.last:
-        return [*log_section(log, has_problem=diagnosis.has_problem)]
-    return [
-        "Can't read the server log. Add --log-file, or if the server is a systemd unit, run this:",
-        f"  sudo {log.source} --lines=20",
-    ]
-
-
-def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> _Section:
+def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Section:
     warning = [Styled(network, "bold yellow")] if network else []
     if failed := [each for each in checks if each.ok is False]:
         return [Styled("Fix this:", "bold"), checks_table(failed), *warning]
@@ -151,23 +152,25 @@ def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> _Se
     return [Styled(text, "bold"), *warning]
 
 
-def _other_checks(checks: Sequence[Check]) -> Iterator[_Section]:
+def _summary(checks: Sequence[Check]) -> Section:
+    """Return the notes about unusual settings, and one line for passing checks and optional hints."""
+    hints = [each for each in checks if each.ok is None and each.hint]
+    optional = [each for each in hints if each.text in _UNUSED or each.name == _BLIND_SPOT]
+    notes = [each for each in hints if each not in optional]
+    names = dict.fromkeys("blind spots" if each.name == _BLIND_SPOT else each.name for each in optional)
+    passed = sum(each.ok is True for each in checks)
+    line = f"{passed} {'check passes' if passed == 1 else 'checks pass'}."
+    line += f" Optional hints: {', '.join(names)}." * bool(names)
+    return [*[checks_table(notes)] * bool(notes), f"{line} To see everything, add --all."]
+
+
+def _other_checks(checks: Sequence[Check]) -> Iterator[Section]:
     optional = [each for each in checks if each.ok is None and each.hint]
     passed = [each for each in checks if each.ok]
     notes = [each for each in checks if each.ok is None and not each.hint and each.text != NOT_USED]
     for title, section in (("Optional:", optional), ("Other checks:", passed + notes)):
         if section:
             yield [Styled(title, "bold"), checks_table(section)]
-
-
-def _show(*sections: _Section) -> None:
-    terminal = Terminal()
-    for number, section in enumerate(filter(None, sections)):
-        for part in ["", *section] if number else section:
-            if isinstance(part, Table):
-                terminal.print(part)
-            else:
-                terminal.show(part)
 
 
 def checks_table(checks: Sequence[Check]) -> Table:

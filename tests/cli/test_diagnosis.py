@@ -1,6 +1,9 @@
 """``doctor`` shows the changes and the server log. Two scripts stand in for systemctl and journalctl."""
 
+import bz2
+import gzip
 import json
+import lzma
 import os
 import re
 import socket
@@ -11,13 +14,16 @@ from types import SimpleNamespace
 
 import pytest
 import requests
+from msgspec.structs import replace
 
-from raft_exporter.cli.diagnosis import log_file, programs, restarts, service
+from raft_exporter.cli.diagnosis import host_state, log_file, programs, restarts, service
 from raft_exporter.storage.events import EntryKind
-from raft_exporter.views.api_responses import Event, Events
+from raft_exporter.views.api_responses import Check, Event, Events
 from raft_exporter.views.cluster_view import HealthView
-from tests.cli.commands import API, answer, printed, run
+from tests.cli import commands
+from tests.cli.commands import API, answer, run
 from tests.cluster.story import examples
+from tests.web.fake_sidecar import offline_check
 
 UNITS = """\
 ExecStart={ path=/usr/bin/vault ; argv[]=/usr/bin/vault agent -config=/etc/agent.hcl ; ignore_errors=no }
@@ -60,12 +66,13 @@ esac
 """
 STARTED, STOPPING = ({"MESSAGE_ID": each} for each in (restarts._UNIT_STARTED, restarts._UNIT_STOPPING))
 EXIT = {"COMMAND": "ExecStart", "EXIT_CODE": "exited", "EXIT_STATUS": "1"}
+HEALTHY = HealthView("ok", (), effect="healthy")
 TIME = "2027-01-01T10:00:00.000Z"
 
 
 def journal(entries):
-    """Return the entries of the last minute, the newest first."""
-    start = round((time.time() - 60) * 1e6)
+    """Return the entries of two minutes ago, the newest first."""
+    start = round((time.time() - 120) * 1e6)
     dated = [{"__REALTIME_TIMESTAMP": str(start + number)} | each for number, each in enumerate(entries)]
     return "\n".join(map(json.dumps, reversed(dated)))
 
@@ -76,11 +83,22 @@ def doctor(requests_mock, tmp_path, monkeypatch):
     monkeypatch.setattr("raft_exporter.cli.doctor.pod_namespace", lambda: "")
     monkeypatch.setattr("raft_exporter.cli.diagnosis.host.booted_at", lambda: 0.0)
     monkeypatch.setattr(service, "_PROC", tmp_path / "proc")
+    monkeypatch.setattr(host_state, "_PROC", tmp_path / "proc")
 
-    def run(*messages, words=(), units=UNITS, of_unit=(), events=(), works=False, **server):
+    def run(
+        *messages,
+        words=(),
+        units=UNITS,
+        of_unit=(),
+        events=(),
+        works=False,
+        checks=(),
+        health=HEALTHY,
+        **server,
+    ):
         server = {"host": socket.gethostname(), "command": "vault server", "container": "vault"} | server
-        answer(requests_mock, "checkup", {"checks": [], "server" if works else "troubled": server})
-        answer(requests_mock, "health", HealthView("ok", (), effect="healthy"))
+        answer(requests_mock, "checkup", {"checks": checks, "server" if works else "troubled": server})
+        answer(requests_mock, "health", health)
         answer(requests_mock, "events", Events(entries=tuple(events), latest=0))
         requests_mock.get(f"{API}/cluster", status_code=404)
         pairs = (each if isinstance(each, tuple) else (each, "77") for each in messages)
@@ -94,7 +112,9 @@ def doctor(requests_mock, tmp_path, monkeypatch):
         for name, text in files.items():
             (tmp_path / name).write_text(text)
             (tmp_path / name).chmod(0o755)
-        return printed("doctor", *words, PATH=str(tmp_path)).splitlines()
+        result = commands.run("doctor", *words, PATH=str(tmp_path))
+        assert (result.exit_code, result.stderr) == (int(any(each.ok is False for each in checks)), "")
+        return result.stdout.splitlines()
 
     return run
 
@@ -121,9 +141,22 @@ def log_in(lines):
         "a panic before other lines": (["panic: invalid page", *WORDS], ["panic: invalid page", *WORDS[2:]]),
         "a fatal error before the stacks of all goroutines": (
             ["cause", "fatal error: fault", *STACK * 1000],
-            ["fatal error: fault", "cause", "fatal error: fault"],
+            ["fatal error: fault", "cause"],
         ),
         "the last words of the previous process": ([("cause", "76"), *WORDS], ["cause", *WORDS[2:]]),
+        "last words that the next process repeats": (
+            [
+                ("old", "76"),
+                ("alfa", "76"),
+                ("bravo", "76"),
+                ("cause", "76"),
+                "alfa",
+                "bravo",
+                "cause",
+                *WORDS[2:],
+            ],
+            ["alfa", "bravo", "cause", *WORDS[2:]],
+        ),
         "frequent errors before warnings": (
             [*["[WARN] slow"] * 9, *(f"[ERROR] denied url=/{word}" for word in WORDS[:3]), *WORDS],
             [*WORDS[2:], "3x [ERROR] denied url=/charlie", "9x [WARN] slow"],
@@ -194,10 +227,16 @@ def test_a_routine_restart_suggests_no_fault_and_a_pipe_gets_no_log(doctor):
     assert "secret" not in "".join(lines)
 
 
-def test_a_terminal_always_gets_the_log(doctor, monkeypatch):
-    monkeypatch.setattr(
-        "raft_exporter.cli.doctor.sys", SimpleNamespace(stdout=SimpleNamespace(isatty=lambda: True))
-    )
+@pytest.fixture
+def terminal(monkeypatch):
+    """``doctor`` prints to a terminal of 120 columns."""
+    stdout = SimpleNamespace(isatty=lambda: True)
+    monkeypatch.setattr("raft_exporter.cli.doctor.sys", SimpleNamespace(stdout=stdout, exit=sys.exit))
+    monkeypatch.setenv("COLUMNS", "120")
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_terminal_always_gets_the_log(doctor):
     lines = doctor("noise", works=True)
     assert (log_in(lines), "Even a healthy server logs some errors." in lines) == (["noise"], True)
 
@@ -235,12 +274,23 @@ def test_it_names_a_changed_file_but_no_argument(doctor, tmp_path):
 def test_a_file_replaces_the_journal(doctor, tmp_path, encoding):
     (file := tmp_path / "server.log").write_bytes(f"{TIME} first\r\npanic: bad\r\n".encode(encoding))
     lines = doctor("journal", words=["--log-file", file], works=True)
-    assert log_in(lines) == ["panic: bad", f"{TIME} first", "panic: bad"]
-    assert any(line.startswith("The last crash, at ") for line in lines)
+    assert log_in(lines) == ["panic: bad", f"{TIME} first"]
+    assert any(line.startswith("The last crash, some time after ") for line in lines)
+    assert changes_in(lines) == ["the server crashed some time after this"]
     assert "panic" not in "".join(doctor(words=["--log-file", file, "--no-log"]))
 
 
-@pytest.mark.parametrize(("content", "error"), [(b"\x1f\x8b\x08", "zcat"), (b"", "no lines")])
+@examples(
+    "content, error",
+    {
+        "gzip": (gzip.compress(b"cause", mtime=0), " zcat"),
+        "xz": (lzma.compress(b"cause"), "xzcat"),
+        "bzip2": (bz2.compress(b"cause"), "bzcat"),
+        "zstd": (b"\x28\xb5\x2f\xfd\x00", "zstdcat"),
+        "empty": (b"", "no lines"),
+        "stacks": ("\n".join(STACK).encode(), "only stacks"),
+    },
+)
 def test_a_file_without_text_is_refused(tmp_path, content, error):
     (file := tmp_path / "server.log").write_bytes(content)
     result = run("doctor", "--log-file", file)
@@ -283,3 +333,113 @@ def test_the_host_shows_the_system_that_a_new_or_stopped_sidecar_does_not_know(
     requests_mock.get(f"{API}/checkup", exc=requests.ConnectionError)
     result = run("doctor", PATH=str(tmp_path))
     assert (result.exit_code, log_in(result.stdout.splitlines())) == (1, ["cause"])
+
+
+def test_a_silent_pipe_names_the_timeout(monkeypatch):
+    monkeypatch.setattr(log_file, "time", SimpleNamespace(monotonic=iter([0, 9]).__next__))
+    reader, writer = os.pipe()
+    with (
+        open(reader, "rb") as source,
+        open(writer, "wb"),
+        pytest.raises(ValueError, match="no lines within 4 s"),
+    ):
+        log_file.file_log(source, "-")
+
+
+def test_journalctl_is_told_not_to_colour_its_json(monkeypatch):
+    monkeypatch.setenv("SYSTEMD_COLORS", "1")
+    assert programs.ProgramOutput("printenv", "SYSTEMD_COLORS").text() == "0\n"
+
+
+@pytest.mark.parametrize("sidecar_says", ["vault server", "bao server"])
+def test_it_finds_the_log_of_an_openbao_that_the_sidecar_takes_for_vault(doctor, sidecar_says):
+    units = "ExecStart={ path=/usr/bin/bao ; argv[]=/usr/bin/bao server ; }\nId=openbao.service\n"
+    assert "(journalctl --unit=openbao.service)" in "".join(
+        doctor("cause", units=units, command=sidecar_says)
+    )
+
+
+@examples(
+    "message, why",
+    {
+        "systemd 252": (
+            "Vault was skipped because of an unmet condition check (ConditionFileNotEmpty=/etc/v.hcl).",
+            "ConditionFileNotEmpty=/etc/v.hcl is not met",
+        ),
+        "systemd 245": (
+            "Condition check resulted in Vault being skipped.",
+            "a condition of the unit is not met",
+        ),
+    },
+)
+def test_a_skipped_start_is_no_start(doctor, message, why):
+    lines = doctor(of_unit=[STARTED | {"MESSAGE": message}], works=True)
+    assert changes_in(lines) == [f"systemd skipped the start of the server: {why}"]
+
+
+def test_each_crash_is_a_change(doctor):
+    lines = doctor(*(("panic: bad", pid) for pid in ("75", "76", "77")), works=True)
+    assert changes_in(lines) == ["the server crashed (3 times)"]
+
+
+@examples(
+    "replaced_by, health, word",
+    {
+        "it is solved": (None, HEALTHY, "ended"),
+        "the node was removed": ("node_removed", HEALTHY, "last seen"),
+        "the sidecar can't tell": (None, HealthView("unknown", (), "The node was removed."), "last seen"),
+        "another problem can hide it": (None, HealthView("warning", (offline_check("n2"),)), "last seen"),
+    },
+)
+def test_only_a_problem_whose_end_was_seen_has_ended(doctor, replaced_by, health, word):
+    facts = {"check": "peer_offline", "alerted_for": 5.0, "replaced_by": replaced_by}
+    end = Event(1, time.time() - 45, EntryKind.CHECK_CLEARED, "n3", **facts)
+    lines = doctor(events=[end], health=health)
+    assert [line.partition(" 4")[0] for line in lines if "n3 was offline" in line] == [word]
+
+
+PASSING = [Check(f"passing {word}", True, "fine") for word in WORDS]
+OPTIONAL = [
+    Check("telemetry", None, "not used", "add statsd"),
+    Check("can't see", None, "disk", "add statsd"),
+]
+NOISE = [f"{TIME} [INFO] {one} {other} {'long ' * 100}" for one in WORDS[:2] for other in WORDS]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_healthy_cluster_needs_fifteen_rows_and_an_option_shows_the_rest(doctor):
+    note = Check("Raft address", None, "loopback", "change it")
+    facts = {"checks": [*PASSING, *OPTIONAL, note], "works": True, "of_unit": [STOPPING, STARTED]}
+    lines = doctor(*WORDS, **facts)
+    assert len(lines) <= 16
+    assert "12 checks pass. Optional hints: telemetry, blind spots. To see everything, add --all." in lines
+    assert [word in "".join(lines) for word in ("loopback", "statsd", "passing")] == [True, False, False]
+    everything = doctor(*WORDS, words=["--all"], **facts)
+    assert ("".join(everything).count("passing"), "add statsd" in "".join(everything)) == (12, True)
+    assert log_in(everything)[:10] == WORDS[2:]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_an_incident_fits_on_one_screen_with_its_cause_and_each_failing_check(doctor):
+    failing = [Check(f"failing {word}", False, "broken", "repair it") for word in WORDS[:5]]
+    cause = f"{TIME} [ERROR] raft: {'long ' * 100}: read-only file system"
+    health = HealthView("warning", (offline_check("n3"),), effect="needs_attention")
+    lines = doctor(*NOISE, cause, *NOISE[:8], checks=[*PASSING, *failing, *OPTIONAL], health=health)
+    assert (30 < len(lines) < 40, max(map(len, lines)) <= 120) == (True, True)
+    assert (lines[0], lines[2].strip()) == ("! Needs attention", "Start the node.")
+    assert "".join(lines).count("FAIL") == 5
+    assert any(re.fullmatch(r"    \.\.\..*: read-only file system", line) for line in lines)
+
+
+def test_pressure_is_shown_only_during_a_problem(doctor, tmp_path):
+    (folder := tmp_path / "proc/pressure").mkdir(parents=True)
+    (folder / "io").write_text("some avg10=90.00 avg60=81.20 avg300=3.00 total=1\n")
+    assert ["I/O 81 %" in "".join(doctor(works=works)) for works in (False, True)] == [True, False]
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize(("since_seconds", "is_old"), [(30.0, True), (90.0, False)])
+def test_errors_from_long_before_the_problem_stay_off_the_screen(doctor, since_seconds, is_old):
+    health = HealthView("warning", (replace(offline_check("n3"), since_seconds=since_seconds),))
+    text = "".join(doctor("[ERROR] old", "alfa", "bravo", health=health))
+    assert ("before the problem began" in text, "[ERROR] old" not in text) == (is_old, is_old)

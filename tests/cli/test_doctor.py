@@ -1,13 +1,18 @@
 """The command ``doctor``, and the table of systems in the documentation."""
 
+import re
+import socket
 from pathlib import Path
 
+import msgspec
 import pytest
+import requests
+from msgspec.structs import replace
 
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.views.cluster_view import HealthView
-from tests.cli.commands import API, NO_SIDECAR, answer, printed, run
-from tests.web.fake_sidecar import offline_check
+from tests.cli.commands import API, NO_SIDECAR, URL, answer, printed, run
+from tests.web.fake_sidecar import cluster, member, offline_check
 
 PAGE = (Path(__file__).parents[2] / "docs" / "systems.md").read_text()
 
@@ -89,3 +94,40 @@ def test_the_table_of_systems_is_complete(adapter):
     cells = [cell.strip() for cell in row.strip("|").split("|")]
     assert len(cells) == 3
     assert all(cells)
+
+
+def beside(requests_mock, monkeypatch, health, **node):
+    """Return the output beside the server n1. Its sidecar knows those of n2 and n3."""
+    monkeypatch.setattr("raft_exporter.cli.doctor.pod_namespace", lambda: "prod")
+    view = cluster(replace(member("n1"), own=True), member("n2"), member("n3"))
+    answer(requests_mock, "cluster", replace(view, node=replace(view.node, id="n1", **node)))
+    groups = [{"targets": [f"{peer}:19641"], "labels": {"__meta_raft_peer": peer}} for peer in ("n2", "n3")]
+    requests_mock.get(f"{URL}/sd", json=groups)
+    answer(requests_mock, "checkup", {"checks": [], "troubled": {"host": socket.gethostname()}})
+    answer(requests_mock, "health", health)
+    return printed("doctor", "--no-log").splitlines()
+
+
+REMOVED = HealthView("unknown", (), "The cluster has removed this node.", effect="unknown")
+N1_IS_DOWN = replace(
+    OFFLINE, checks=(replace(offline_check("n1"), action="Start n1. Then run raft-exporter doctor there."),)
+)
+
+
+def test_it_does_not_send_the_reader_to_itself(requests_mock, monkeypatch):
+    assert beside(requests_mock, monkeypatch, N1_IS_DOWN)[2] == "  Start n1. Then read the output below."
+
+
+def test_beside_a_removed_server_it_shows_what_another_sidecar_reports(requests_mock, monkeypatch):
+    requests_mock.get("http://n2:19641/api/v1/health", exc=requests.ConnectionError)
+    requests_mock.get("http://n3:19641/api/v1/health", content=msgspec.json.encode(N1_IS_DOWN))
+    effect, source, problem, step, *rest = beside(requests_mock, monkeypatch, REMOVED, removed=True)
+    assert (effect, source.endswith("n3's sidecar reports:")) == ("! Needs attention", True)
+    assert ("n1 is offline" in problem, step) == (True, "  Start n1. Then read the output below.")
+    assert f"unknown: {REMOVED.unknown}" in rest
+
+
+def test_if_no_other_sidecar_answers_the_effect_stays_unknown(requests_mock, monkeypatch):
+    requests_mock.get(re.compile(r"http://n\d:19641/"), exc=requests.ConnectionError)
+    lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
+    assert lines[:2] == ["? Unknown", f"unknown: {REMOVED.unknown}"]

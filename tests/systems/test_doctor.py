@@ -27,6 +27,12 @@ def first_screen(host, *wanted):
     return screen
 
 
+def in_terminal(host):
+    """Return the rows that ``doctor`` prints in a terminal of 120 columns."""
+    script = "script --quiet --command 'stty cols 120; raft-exporter doctor' /dev/null"
+    return host.run(script, TERM="xterm").splitlines()
+
+
 @contextmanager
 def little_memory(host):
     """Start Vault with a limit that it exceeds. With cgroup v1, the systemd of a container can't set one."""
@@ -71,8 +77,18 @@ def test_the_first_screen_shows_the_cause(tmp_path):
         host.run(SETUP, "y\n")
         assert "server log" not in first_screen(host, "^The sidecar works")
 
+        assert len(in_terminal(host)) <= 16
+
         host.run("systemctl kill --signal SEGV vault")
         first_screen(host, "the server exited with code 2", "The last crash, at .*\n +SIGSEGV")
+        screen = in_terminal(host)
+        assert len(screen) <= ROWS, screen
+        assert re.search(r"SIGSEGV.*\n +in github.com/hashicorp/", "\n".join(screen)), screen
+
+        condition = "/etc/systemd/system/vault.service.d/condition.conf"
+        host.run(f"""install -D <(printf '[Unit]\\nConditionFileNotEmpty=/missing\\n') {condition}
+            systemctl daemon-reload; systemctl restart vault; rm {condition}; systemctl daemon-reload""")
+        first_screen(host, "systemd skipped the start of the server: ConditionFileNotEmpty=/missing")
 
         with little_memory(host):
             first_screen(host, "OOM kill")

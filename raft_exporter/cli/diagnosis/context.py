@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import socket
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -11,14 +13,22 @@ from raft_exporter import config as configuration
 from raft_exporter.cli.host_sidecars import host_sidecars
 from raft_exporter.cli.other_systems import health_of
 from raft_exporter.cluster.addresses import host_of
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.status import UNKNOWN
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
 from raft_exporter.storage import database
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import HealthView, MemberView
+from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
 from raft_exporter.web.client import SidecarClient
 
 _EVENTS: Final = 1000
+
+
+class OtherSidecar(NamedTuple):
+    """What the sidecar of the member ``name`` reports."""
+
+    name: str
+    health: HealthView
 
 
 class ClusterContext(NamedTuple):
@@ -29,19 +39,53 @@ class ClusterContext(NamedTuple):
     members: Sequence[MemberView] = ()
     address: str = ""
     data_dir: str = ""
+    own_names: frozenset[str] = frozenset()
+    """The names by which a step can mean the host on which ``doctor`` runs."""
+    elsewhere: OtherSidecar | None = None
+    """Only if the sidecar can't judge the cluster, and another one can."""
 
 
-def from_sidecar(client: SidecarClient) -> ClusterContext:
-    """Return what the sidecar answers."""
+def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterContext:
+    """Return what the sidecar answers. ``is_beside_server``: its server runs on the host of this command."""
     context = ClusterContext(health_of(client))
     with suppress(ClientError):
         view = client.cluster()
         address = next((each.address for each in view.members if each.own), "")
-        data_dir = view.node.server_dir or ""
-        context = context._replace(members=view.members, address=host_of(address), data_dir=data_dir)
+        context = context._replace(
+            members=view.members,
+            address=host_of(address),
+            data_dir=view.node.server_dir or "",
+            own_names=_own_names(view) if is_beside_server else frozenset(),
+        )
+        if context.health.status == UNKNOWN and _is_outside(view):
+            context = context._replace(elsewhere=_ask_others(client, view.node.id))
     with suppress(ClientError):
         context = context._replace(events=client.events(0, _EVENTS, None).entries)
     return context
+
+
+def _own_names(view: ClusterView) -> frozenset[str]:
+    host = socket.gethostname()
+    names = (host, host.partition(".")[0], view.node.id, *(each.name for each in view.members if each.own))
+    return frozenset(("this node", *filter(None, names)))
+
+
+def _is_outside(view: ClusterView) -> bool:
+    """Return whether the node was removed, or is no member, or has not told its sidecar the members."""
+    is_member = any(each.own and not each.removed for each in view.members)
+    return view.node.removed or not is_member or view.quorum.voters is None
+
+
+def _ask_others(client: SidecarClient, own_id: str | None) -> OtherSidecar | None:
+    """Return the first report that has a verdict, or else one that suspects an outage."""
+    others = {peer: each for peer, each in client.sidecars().items() if peer != own_id}
+    with ThreadPoolExecutor() as pool:
+        answers = [*zip(others, pool.map(health_of, others.values()), strict=True)]
+    sure = [
+        (peer, each) for peer, each in answers if each.status != UNKNOWN and each.effect != Effect.UNKNOWN
+    ]
+    useful = sure or [(peer, each) for peer, each in answers if each.suspected]
+    return next((OtherSidecar(client.name_of(peer), each) for peer, each in useful), None)
 
 
 def from_files(system: str | None) -> ClusterContext:

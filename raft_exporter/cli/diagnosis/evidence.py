@@ -3,24 +3,27 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from typing import Final
 
 from rich.console import RenderableType
 
-from raft_exporter.cli.diagnosis import sections
+from raft_exporter.cli.diagnosis import host_state, sections
 from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.host import HostChanges
-from raft_exporter.cli.diagnosis.journal import journal_log
+from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ServerLog
+from raft_exporter.cli.diagnosis.log_section import Fits, log_section
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.views.changes import HOUR, Change, cluster_changes, latest, past_problems
+from raft_exporter.views.terminal.problems import Paragraph
 
-_OF_HOST: Final = 8
-_OF_CLUSTER: Final = 5
-"""The most changes that are shown, so that the log begins on the first screen."""
+_CHANGES: Final = 8, 5
+"""The most changes of the host, and of the cluster, that are shown."""
+_CHANGES_ON_SCREEN: Final = 5, 3
+_CHANGES_IF_WELL: Final = 2, 1
 
 
 class Diagnosis:
@@ -32,44 +35,68 @@ class Diagnosis:
         present = [each for each in (*health.checks, *health.confirming) if each.check != TEST_ALERT.name]
         past = past_problems(context.events or (), self._now)
         starts = [self._now - each.since_seconds for each in present]
+        self._began = min(starts, default=0.0)
         starts += [each.at - (each.before_for or 0.0) for each in past]
         self._since = min(starts, default=self._now) - HOUR
         self._is_unwell = bool(is_troubled or present or health.unknown)
         self._had_problem = bool(past or health.ending)
         self._of_host: list[Change] = []
+        self._disk_faults: list[str] = []
+        self._pressure: list[str] = []
         self._unread = ["the event log"] if context.events is None else []
         self.service = HostService("")
         self.log: ServerLog | None = None
 
     def read_host(self, service: HostService, *, with_journal: bool) -> None:
-        """Read the changes, and the journal unless there is a ``log`` already."""
+        """Read its state and its changes, and the journal unless there is a ``log`` already."""
+        self._pressure = host_state.pressure() if self._is_unwell else []  # a busy host is no fault
         self.service, host = service, HostChanges(service, self._since)
         address = self._context.address if self._is_unwell else ""  # behind NAT, a host never has it
         with ThreadPoolExecutor() as pool:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)
+            disk = pool.submit(host_state.disk_faults, service, self._context.data_dir)
             if with_journal and self.log is None and service.in_journal:
                 self.log = journal_log(service.in_journal, self._since)
         self._of_host += changes.result()
         self._unread += host.unread
+        self._disk_faults = disk.result()
 
     @property
     def has_problem(self) -> bool:
         """Whether there is a problem, or was one in the last hour. A crash counts, even without an alert."""
-        return self._is_unwell or self._had_problem or any(each.is_fault for each in self._host_changes())
+        has_fault = bool(self._disk_faults) or any(each.is_fault for each in self._host_changes())
+        return self._is_unwell or self._had_problem or has_fault
 
-    def answer(self, system: str) -> list[RenderableType]:
-        """Return the first part."""
+    def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
+        """Return the first part: the problems, and what is unusual about this host."""
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
-        return [*sections.answer(self._context, system, self._now), *process]
+        state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._pressure))
+        return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
-    def changes(self) -> list[RenderableType]:
-        """Return the second part."""
-        of_cluster = latest(cluster_changes(self._context.events or (), self._since), _OF_CLUSTER)
-        changes = sorted([*latest(self._host_changes(), _OF_HOST), *of_cluster], reverse=True)
-        return [*sections.changes_section(changes, self._unread if self.has_problem else ())]
+    def changes(self, *, is_brief: bool) -> list[RenderableType]:
+        """Return the second part. ``is_brief``: it shares one screen with the other parts."""
+        brief = _CHANGES_ON_SCREEN if self.has_problem else _CHANGES_IF_WELL
+        of_host, of_cluster = brief if is_brief else _CHANGES
+        changes = latest(self._host_changes(), of_host)
+        changes += latest(cluster_changes(self._context.events or (), self._since), of_cluster)
+        unread = self._unread if self.has_problem else ()
+        return [*sections.changes_section(sorted(changes, reverse=True), unread)]
 
-    def _host_changes(self) -> Sequence[Change]:
-        crash = self.log.excerpt.crash if self.log else None
-        is_recent = crash is not None and crash.at >= self._since
-        crashes = [Change(crash.at, "the server crashed", is_fault=True)] if crash and is_recent else []
-        return [*self._of_host, *crashes]
+    def log_excerpt(self, fits: Fits | None) -> list[RenderableType]:
+        """Return the third part, or else the command that shows the log. Without ``fits``, it is complete."""
+        log = self.log or ServerLog("journalctl --unit=UNIT")
+        if log.excerpt.has_lines:
+            return log_section(
+                log, has_problem=self.has_problem, since=self._since, began=self._began, fits=fits
+            )
+        return [
+            "Can't read the server log. Add --log-file, or if the server is a systemd unit, run this:",
+            f"  sudo {log.source} --lines=20",
+        ]
+
+    def _host_changes(self) -> Iterator[Change]:
+        yield from self._of_host
+        for crash in self.log.excerpt.crashes if self.log else ():
+            if crash.line.at and crash.until >= self._since:
+                text = "the server crashed" if crash.is_exact else "the server crashed some time after this"
+                yield Change(crash.line.at, text, is_fault=True)

@@ -16,7 +16,7 @@ from typing import Final
 import msgspec
 from msgspec import Struct
 
-from raft_exporter.cli.diagnosis.journal import entries, query
+from raft_exporter.cli.diagnosis.journal import newest
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.diagnosis.restarts import OOM_KILL, STARTED, restarts
 from raft_exporter.cli.diagnosis.service import HostService
@@ -103,7 +103,7 @@ class HostChanges:
 
     def _kernel(self) -> Iterator[Change]:
         selection = "_TRANSPORT=kernel", "--grep=killed process|link is down", f"--since=@{self._since:.0f}"
-        for entry in entries(query(*selection, limit=100)):
+        for entry in newest(*selection, limit=100):
             if (killed := _KILLED.search(entry.text)) and killed[1] == self._service.program:
                 yield Change(entry.at, OOM_KILL, is_fault=True)
             elif link := _LINK_DOWN.search(entry.text):

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import shlex
-from collections.abc import Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
 from contextlib import suppress
+from itertools import islice
 from typing import Annotated, Final
 
 import msgspec
 from msgspec import Meta, Struct, field
 
-from raft_exporter.cli.diagnosis.log_lines import CRASH, MAX_LINES, Line, ServerLog, excerpt_of, parsed
+from raft_exporter.cli.diagnosis.log_formats import journal_text
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 
 
@@ -36,18 +35,21 @@ class JournalEntry(Struct, frozen=True, rename="upper"):
     @property
     def text(self) -> str:
         """Its message."""
-        found = self.message
-        return bytes(found).decode(errors="replace") if isinstance(found, list) else found or ""
+        return journal_text(self.message)
 
 
 _DECODER: Final = msgspec.json.Decoder(JournalEntry)
 _FIELDS: Final = ",".join(JournalEntry.__struct_encode_fields__[1:])
 
 
-def query(*selection: str, limit: int) -> ProgramOutput:
-    """Select entries. The newest come first, so that a timeout loses only old ones."""
-    options = "--reverse", f"--lines={limit}", "--all", "--output=json", f"--output-fields={_FIELDS}"
-    return ProgramOutput("journalctl", *selection, *options)
+def query(*options: str, timeout: float | None = None) -> ProgramOutput:
+    """Select entries.
+
+    The caller stops reading when it has enough. Before systemd 245, as on RHEL 8, ``--lines`` together with
+    ``--reverse`` skips the newest entries.
+    """
+    output = "--all", "--output=json", f"--output-fields={_FIELDS}"
+    return ProgramOutput("journalctl", *options, *output, timeout=timeout)
 
 
 def entries(output: ProgramOutput) -> Iterator[JournalEntry]:
@@ -57,16 +59,6 @@ def entries(output: ProgramOutput) -> Iterator[JournalEntry]:
             yield _DECODER.decode(line)
 
 
-def journal_log(selection: Sequence[str], since: float) -> ServerLog:
-    """Return the log that these options select. A crash ``since`` that Unix time can be before its end."""
-    end = query(*selection, limit=MAX_LINES)
-    search = query(*selection, f"--grep={CRASH.pattern}", f"--since=@{since:.0f}", limit=1)
-    with ThreadPoolExecutor() as pool:
-        crashes = pool.submit(_lines, search)
-        excerpt = excerpt_of(reversed(_lines(end)), since)
-    excerpt = excerpt._replace(crash=excerpt.crash or excerpt_of(crashes.result()).crash)
-    return ServerLog(shlex.join(["journalctl", *selection]), excerpt, end.timed_out or search.timed_out)
-
-
-def _lines(output: ProgramOutput) -> list[Line]:
-    return [parsed(each.text, each.at, each.pid) for each in entries(output) if each.pid != "1"]
+def newest(*selection: str, limit: int) -> list[JournalEntry]:
+    """Return the last entries. The newest come first, so that a timeout loses only old ones."""
+    return [*islice(entries(query(*selection, "--reverse")), limit)]

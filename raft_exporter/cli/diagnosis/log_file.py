@@ -1,4 +1,4 @@
-"""The end of a server log in a file, or on standard input."""
+"""Reads a server log from a file or from standard input: its end, and the lines around its last crash."""
 
 from __future__ import annotations
 
@@ -6,38 +6,139 @@ import codecs
 import os
 import select
 import time
+from collections.abc import Iterator, Sequence
+from itertools import chain
 from typing import BinaryIO, Final
 
-from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_of, parsed
+from raft_exporter.cli.diagnosis.crashes import CRASH, CRASH_WORDS
+from raft_exporter.cli.diagnosis.log_formats import Line, unwrapped
+from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_of
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
+from raft_exporter.config.profiles import server_commands
 
 _MAX_BYTES: Final = 8 << 20
-_GZIP: Final = b"\x1f\x8b"
+_MAX_STACKS: Final = 1 << 30
+_PIECE: Final = 1 << 18
+"""Bytes that are read at once. As many are kept before a crash, and after it."""
+_LONGEST_CRASH_LINE: Final = 1 << 14
 _ENCODINGS: Final = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
+_NOT_TEXT: Final = {
+    b"\x1f\x8b": "a file compressed with gzip. Unpack it with zcat",
+    b"\xfd7zXZ": "a file compressed with xz. Unpack it with xzcat",
+    b"BZh": "a file compressed with bzip2. Unpack it with bzcat",
+    b"\x28\xb5\x2f\xfd": "a file compressed with zstd. Unpack it with zstdcat",
+    b"\x04\x22\x4d\x18": "a file compressed with lz4. Unpack it with lz4cat",
+    b"PK\x03\x04": "a zip archive. Unpack it with unzip -p",
+    b"LPKSHHRH": "a file of the journal. Read it with journalctl --file",
+}
 
 
 def file_log(file: BinaryIO, name: str) -> ServerLog:
-    """Read it. ValueError if it is compressed."""
-    start, end, timed_out = _of_file(file) if file.seekable() else _of_pipe(file.fileno())
-    if start == _GZIP:
-        raise ValueError("expected text, got a compressed file. Unpack it with zcat")
-    text = end.decode(_ENCODINGS.get(start, "utf-8"), errors="replace").removeprefix("\ufeff")
-    return ServerLog(name, excerpt_of(map(parsed, text.rsplit("\n", MAX_LINES)[-MAX_LINES:])), timed_out)
+    """Read it. ValueError if it is compressed, or has no line to show."""
+    reader, kept = _Reader(file), _KeptText()
+    for piece in reader:
+        kept.add(piece)
+    texts = kept.lines()
+    excerpt = excerpt_of(_of_server([*map(unwrapped, texts)]))
+    if not excerpt.has_lines:
+        got = "only stacks, audit entries or lines of systemd" if any(map(str.strip, texts)) else "no lines"
+        raise ValueError(f"expected a log, got {got}{f' within {TIMEOUT:g} s' * reader.timed_out}")
+    return ServerLog(name, excerpt, reader.timed_out)
 
 
-def _of_file(file: BinaryIO) -> tuple[bytes, bytes, bool]:
-    start = file.read(2)
-    file.seek(max(file.seek(0, os.SEEK_END) - _MAX_BYTES, 0))
-    return start, file.read(_MAX_BYTES), False
+def _of_server(lines: Sequence[Line]) -> list[Line]:
+    """Leave out the lines of systemd. If a known server is among several programs, keep only its lines."""
+    servers = {command.split()[0] for command in server_commands()} & {line.program for line in lines}
+    if servers:
+        return [line for line in lines if line.program in servers or not line.program]
+    return [line for line in lines if line.pid != "1"]
 
 
-def _of_pipe(descriptor: int) -> tuple[bytes, bytes, bool]:
-    """Return its first two bytes, its end, and whether it is still open, as with ``kubectl logs -f``."""
-    start, end, deadline = b"", bytearray(), time.monotonic() + TIMEOUT
-    while (left := deadline - time.monotonic()) > 0 and select.select([descriptor], [], [], left)[0]:
-        if not (data := os.read(descriptor, 1 << 16)):
-            return start, bytes(end), False
-        start = start or data[:2]
-        end += data
-        del end[:-_MAX_BYTES]
-    return start, bytes(end), True
+class _Reader:
+    """Yields a log in pieces of UTF-8, until its end or the timeout. Of a file, it skips the older part."""
+
+    def __init__(self, file: BinaryIO) -> None:
+        self._file, self._deadline = file, time.monotonic() + TIMEOUT
+        self.timed_out = False
+
+    def __iter__(self) -> Iterator[bytes]:
+        start = self._read()
+        for signature, what in _NOT_TEXT.items():
+            if start.startswith(signature):
+                raise ValueError(f"expected text, got {what}")
+        encoding = _ENCODINGS.get(start[:2])
+        if self._file.seekable():
+            self._skip_older_part()
+            start = self._read()
+        pieces = chain([start], iter(self._read, b"")) if start else iter(())
+        if encoding:
+            pieces = (text.encode() for text in codecs.iterdecode(pieces, encoding, "replace"))
+        return pieces
+
+    def _read(self) -> bytes:
+        """Return nothing at the end. A pipe can stay open, as with ``kubectl logs --follow``."""
+        file, left = self._file, self._deadline - time.monotonic()
+        if left > 0 and file.seekable():
+            return file.read(_PIECE)
+        if left > 0 and select.select([file], [], [], left)[0]:
+            return os.read(file.fileno(), _PIECE)
+        self.timed_out = True
+        return b""
+
+    def _skip_older_part(self) -> None:
+        """Go to the last ``_MAX_BYTES``. If they begin among stacks, go back to before those stacks."""
+        end = self._file.seek(0, os.SEEK_END)
+        for position in range(end - _MAX_BYTES, end - _MAX_STACKS, -_MAX_BYTES):
+            self._file.seek(max(position, 0))
+            if position <= 0 or b"goroutine " not in self._file.read(_PIECE):
+                break
+        self._file.seek(max(position - _PIECE, 0))
+
+
+class _KeptText:
+    """The end of a text of any size, and the part around its last crash."""
+
+    def __init__(self) -> None:
+        self._size = 0
+        self._end = bytearray()
+        self._crash = bytearray()
+        self._crash_begins = 0
+        """Where the part around the crash begins in the whole text."""
+
+    def add(self, piece: bytes) -> None:
+        """Add the next piece. A line can begin in the piece before it."""
+        if self._crash:
+            self._crash += piece[: 2 * _PIECE - len(self._crash)]
+        searched = max(len(self._end) - _LONGEST_CRASH_LINE, 0)
+        self._end += piece
+        self._size += len(piece)
+        if (found := max(self._find_crash(word, searched) for word in CRASH_WORDS)) >= 0:
+            begin = max(found - _PIECE, 0)
+            self._crash = self._end[begin : begin + 2 * _PIECE]
+            self._crash_begins = self._size - len(self._end) + begin
+        del self._end[:-_MAX_BYTES]
+
+    def lines(self) -> list[str]:
+        """Return the lines around the crash, and then the last lines. A line that was cut is left out."""
+        older, *last = self._end.rsplit(b"\n", MAX_LINES)
+        is_whole = not last or (len(last) < MAX_LINES and self._size == len(self._end))
+        if is_whole:
+            return _decoded([older, *last])
+        last_begin = self._size - len(self._end) + len(older) + 1
+        around = self._crash[: max(last_begin - self._crash_begins, 0)].split(b"\n")
+        return _decoded([*around[bool(self._crash_begins) : -1], *last])
+
+    def _find_crash(self, word: bytes, start: int) -> int:
+        """Return where the last line with a crash and this word begins, or -1."""
+        text, end = self._end, len(self._end)
+        while (found := text.rfind(word, start, end)) >= 0:
+            limit = max(found - _LONGEST_CRASH_LINE, 0)
+            end = max(text.rfind(b"\n", limit, found) + 1, limit)
+            (line,) = _decoded([text[end : found + _LONGEST_CRASH_LINE].partition(b"\n")[0]])
+            if CRASH.match(unwrapped(line).text):
+                return end
+        return -1
+
+
+def _decoded(lines: Sequence[bytearray]) -> list[str]:
+    return [line.decode(errors="replace").removeprefix("\ufeff") for line in lines]

@@ -1,53 +1,70 @@
-"""Reads the lines of a server log, in text or JSON, and selects those that can show a cause."""
+"""Selects the lines of a server log that can show a cause."""
 
 from __future__ import annotations
 
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
-from datetime import datetime
+from math import inf
 from typing import Final, NamedTuple
 
-import msgspec
+from raft_exporter.cli.diagnosis.crashes import CRASH, first_function, is_stack
+from raft_exporter.cli.diagnosis.log_formats import TIME, Line, shortened
 
 MAX_LINES: Final = 20_000
-"""Lines at the end of a log that are read. A fatal error prints the stacks of all goroutines."""
-CRASH: Final = re.compile("^(panic|fatal error|SIG[A-Z]+):")
-"""A Go program that crashes prints such a line, and then its stacks."""
+"""Lines at the end of a log that are read. The lines around an earlier crash are added to them."""
 
 _LAST: Final = 10
 _OF_PREVIOUS_PROCESS: Final = 3
 _FREQUENT: Final = 5
 _RECENT: Final = 300.0
 """Seconds before the last line in which errors are counted."""
-_LENGTH: Final = 1000
+_FIRST_STACKS: Final = 200
+"""Lines after a crash in which its function is looked for."""
 
 _VARYING: Final = re.compile(r"\b(?:url|path)=\S+|\b[a-f]*+\d[\w-]*")
 """Requests, times, ports and ids, in which the repetitions of a line differ."""
-_OF_STACK: Final = re.compile(r"goroutine \d|created by |\w{1,6} +0x\w+$|\S+\.(go|s):\d+( |$)|(?=.*\)$)\S+\(")
 _CONTINUATION: Final = re.compile(r"\s*\||\s*\w+=$|\s+\w+=")
 """hclog prints a value with line breaks like this, and each field after it."""
 _ERROR: Final = re.compile(r"\[(ERROR|ERR|FATAL)\]|\blevel=(error|fatal)", re.IGNORECASE)
 _WARNING: Final = re.compile(r"\[WARN(ING)?\]|\blevel=warn", re.IGNORECASE)
-_TIME: Final = re.compile(r"\s*(\d{4}-\d\d-\d\dT\S+)")
+_OF_SIDECAR: Final = re.compile(
+    r'(url|path)="?/v1/(agent/(self|metrics|members)|status/(leader|peers)|acl/token/self|regions|metrics'
+    r"|operator/(raft/configuration|autopilot/health)|(kv|var)/raft-exporter/)"
+    r"|on-TLS connection attempted|cannot read header byte"
+)
+"""What Consul, Nomad and rqlite log when they refuse a request or a probe such as a sidecar sends."""
 
 
-class Line(NamedTuple):
-    """A line. Its Unix time is 0 and its ``pid`` empty if the log does not have them."""
+class Crash(NamedTuple):
+    """A crash, with the first function of the server in its stack, and the last different lines before it."""
 
-    text: str
-    at: float = 0.0
-    pid: str = ""
+    line: Line
+    function: str
+    before: Sequence[Line]
+    is_exact: bool
+    """Go prints no time. Unless the log adds one, ``line`` has the time of the line before it."""
+    until: float
+    """The latest Unix time at which it can have happened. Infinite if the log does not show that."""
 
 
 class Excerpt(NamedTuple):
-    """What is worth reading. ``frequent`` has the errors that the others lack, each with its count."""
+    """What is worth reading. ``last`` and ``before_restart`` have only lines after the last crash."""
 
-    crash: Line | None = None
+    crashes: Sequence[Crash] = ()
+    """The oldest is first. Only the last one has its function, and the lines before it."""
     last: Sequence[Line] = ()
     before_restart: Sequence[Line] = ()
     frequent: Sequence[tuple[Line, int]] = ()
+    """The recent errors and warnings that the other parts lack, each with its count."""
+    of_sidecar: Sequence[tuple[Line, int]] = ()
+    """The last recent line about a request of a sidecar, with the count of all such lines."""
+    written_at: float = 0.0
+
+    @property
+    def has_lines(self) -> bool:
+        """Whether there is anything to show."""
+        return bool(self.crashes or self.last or self.of_sidecar)
 
 
 class ServerLog(NamedTuple):
@@ -58,71 +75,82 @@ class ServerLog(NamedTuple):
     timed_out: bool = False
 
 
-def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
-    """Return a line as text of a limited length. Without ``at``, it has the time with which it begins."""
-    if text.startswith("{"):
-        with suppress(msgspec.DecodeError, RecursionError):
-            text = _as_text(msgspec.json.decode(text))
-    if not at and (time := _TIME.match(text)):
-        with suppress(ValueError, OverflowError):
-            at = datetime.fromisoformat(time[1]).timestamp()
-    return Line(_shortened(text.rstrip()), at, pid)
-
-
-def excerpt_of(log: Iterable[Line], since: float = 0.0) -> Excerpt:
+def excerpt_of(log: Sequence[Line], since: float = 0.0) -> Excerpt:
     """Select from a log, oldest line first. A restart counts if it was after the Unix time ``since``."""
-    lines = [line for line in _joined(log) if line.text and not _OF_STACK.match(line.text)]
-    if not lines:
-        return Excerpt()
-    kinds = [_VARYING.sub("", line.text) for line in lines]
-    latest = {kind: position for position, kind in enumerate(kinds)}
-    different = sorted(latest.values())
-    last, rest = different[-_LAST:], different[:-_LAST]
-    earlier = [each for each in different if lines[each].pid != lines[-1].pid and lines[each].at >= since]
-    before_restart = [each for each in earlier[-_OF_PREVIOUS_PROCESS:] if each not in last]
-    counts = Counter(
-        kind for kind, line in zip(kinds, lines, strict=True) if line.at >= lines[-1].at - _RECENT
-    )
-    errors = [
-        (level, counts[kinds[each]], each)
-        for each in rest
-        if kinds[each] in counts and each not in before_restart and (level := _level(lines[each]))
-    ]
-    return Excerpt(
-        crash=next((line for line in reversed(lines) if CRASH.match(line.text)), None),
-        last=[lines[each] for each in last],
-        before_restart=[lines[each] for each in before_restart],
-        frequent=[(lines[each], count) for _, count, each in sorted(errors, reverse=True)[:_FREQUENT]],
-    )
+    lines: list[Line] = []
+    of_sidecar: list[Line] = []
+    for line in _joined(log):
+        if line.text and not is_stack(line.text):
+            (of_sidecar if _OF_SIDECAR.search(line.text) else lines).append(line)
+    written_at = max((each[-1].at for each in (lines, of_sidecar) if each), default=0.0)
+    of_sidecar = [line for line in of_sidecar if line.at >= written_at - _RECENT]
+    end = max((number for number, line in enumerate(lines) if CRASH.match(line.text)), default=-1)
+    after = lines[end + 1 :]
+    last = _different(after, _LAST)
+    earlier = [line for line in after if line.pid != after[-1].pid and line.at >= since]
+    before_restart = [line for line in _different(earlier, _OF_PREVIOUS_PROCESS) if line not in last]
+    crashes = _crashes(log)
+    if crashes:
+        before = [line for line in lines[: max(end, 0)] if not CRASH.match(line.text)]
+        count = max(_LAST - len(last), _OF_PREVIOUS_PROCESS)
+        crashes[-1] = crashes[-1]._replace(before=_different(before, count))
+    shown = [*last, *before_restart, *(crashes[-1].before if crashes else ())]
+    frequent = _frequent([line for line in lines if line.at >= lines[-1].at - _RECENT], shown)
+    noise = [(line, len(of_sidecar)) for line in of_sidecar[-1:]]
+    return Excerpt(crashes, last, before_restart, frequent, noise, written_at)
 
 
-def _level(line: Line) -> int:
+def level(line: Line) -> int:
     """Return 2 for an error, 1 for a warning, and else 0."""
     return 2 if _ERROR.search(line.text) else int(bool(_WARNING.search(line.text)))
 
 
-def _as_text(fields: dict[str, object]) -> str:
-    """Return a JSON line of hclog as its text format has it. Other loggers get their fields as they are."""
-    time, level, module, message = (
-        fields.pop(f"@{key}", "") for key in ("timestamp", "level", "module", "message")
-    )
-    head = time, level and f"[{level}]".upper(), module and f"{module}:", message
-    words = (*map(str, head), *(f"{key}={value}" for key, value in fields.items()))
-    return " ".join(" ".join(words).split())
+def _crashes(log: Sequence[Line]) -> list[Crash]:
+    crashes: list[Crash] = []
+    at, last = 0.0, 0
+    for number, line in enumerate(log):
+        at = line.at or at
+        if CRASH.match(line.text):
+            crashes.append(Crash(line._replace(at=at), "", (), bool(line.at), line.at or inf))
+            last = number
+        elif line.at and crashes and crashes[-1].until == inf:
+            crashes[-1] = crashes[-1]._replace(until=line.at)
+    if crashes:
+        stacks = (line.text for line in log[last + 1 : last + _FIRST_STACKS])
+        crashes[-1] = crashes[-1]._replace(function=first_function(stacks))
+    return crashes
+
+
+def _kind(line: Line) -> str:
+    return _VARYING.sub("", line.text)
+
+
+def _different(lines: Sequence[Line], count: int) -> list[Line]:
+    """Return the last lines, oldest first. Of the repetitions of a line, only the last one counts."""
+    found: dict[str, Line] = {}
+    for line in reversed(lines):
+        if len(found) == count:
+            break
+        found.setdefault(_kind(line), line)
+    return [*reversed(found.values())]
+
+
+def _frequent(recent: Sequence[Line], shown: Sequence[Line]) -> list[tuple[Line, int]]:
+    """Return the most frequent errors, and then warnings, that are not ``shown`` already."""
+    errors = [(_kind(line), line) for line in recent if level(line)]
+    counts, last, known = Counter(kind for kind, _ in errors), dict(errors), set(map(_kind, shown))
+    others = [(line, counts[kind]) for kind, line in last.items() if kind not in known]
+    return sorted(others, key=lambda each: (level(each[0]), each[1], each[0].at), reverse=True)[:_FREQUENT]
 
 
 def _joined(lines: Iterable[Line]) -> Iterator[Line]:
     """Join each message with its continuation. A line without a time gets that of the one before."""
     message = Line("")
     for line in lines:
-        if _CONTINUATION.match(line.text) and _TIME.match(message.text):
+        if _CONTINUATION.match(line.text) and TIME.match(message.text):
             more = line.text.strip(" \t|")
-            message = message._replace(text=_shortened(f"{message.text} {more}".strip()))
+            message = message._replace(text=shortened(f"{message.text} {more}".strip()))
         else:
             yield message
             message = Line(line.text.strip(), line.at or message.at, line.pid)
     yield message
-
-
-def _shortened(text: str) -> str:
-    return text if len(text) <= _LENGTH else f"{text[:_LENGTH]}..."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -16,18 +17,19 @@ _LONGEST_LINE: Final = 1 << 20
 class ProgramOutput:
     """The lines that a program prints. There are none if it is missing."""
 
-    def __init__(self, *command: str) -> None:
-        self._command = command
+    def __init__(self, *command: str, timeout: float | None = None) -> None:
+        self._command, self._timeout = command, TIMEOUT if timeout is None else timeout
         self.timed_out = False
 
     def __iter__(self) -> Iterator[bytes]:
         """Run it. After the timeout, end with what it has printed."""
         null, pipe = subprocess.DEVNULL, subprocess.PIPE
+        env = os.environ | {"SYSTEMD_COLORS": "0"}  # with 1, journalctl colours even its JSON
         with (
             suppress(OSError),
-            subprocess.Popen(self._command, stdin=null, stdout=pipe, stderr=null) as process,  # noqa: S603
+            subprocess.Popen(self._command, stdin=null, stdout=pipe, stderr=null, env=env) as process,  # noqa: S603
         ):
-            timer = threading.Timer(TIMEOUT, self._end, [process])
+            timer = threading.Timer(self._timeout, self._end, [process])
             timer.start()
             try:
                 while process.stdout and (line := process.stdout.readline(_LONGEST_LINE)):

@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from raft_exporter.cli.diagnosis.journal import JournalEntry, entries, query
+from raft_exporter.cli.diagnosis.journal import JournalEntry, newest
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.views.changes import Change
 
@@ -27,13 +27,16 @@ _RESULTS: Final = {
     "start-limit-hit": "systemd gave up restarting the server",
     "resources": "systemd could not start the server: see systemctl status",
 }
+_SKIPPED: Final = re.compile(r"was skipped because|being skipped\.")
+"""systemd logs a skipped start with the id of a successful one."""
+_CONDITION: Final = re.compile(r"\((Condition\w+=.*)\)")
 _LIMIT: Final = 1000
 
 
 def restarts(service: HostService) -> list[Change]:
     """Return the starts and the ends, oldest first."""
     units = [f"UNIT={unit['Id']}" for unit in service.units]
-    return [*_changes([*entries(query("_PID=1", *units, limit=_LIMIT))][::-1])] if units else []
+    return [*_changes(newest("_PID=1", *units, limit=_LIMIT)[::-1])] if units else []
 
 
 def _changes(of_systemd: Sequence[JournalEntry]) -> Iterator[Change]:
@@ -41,7 +44,11 @@ def _changes(of_systemd: Sequence[JournalEntry]) -> Iterator[Change]:
     for entry in of_systemd:
         if entry.message_id in {_UNIT_STARTING, _UNIT_STARTED, _UNIT_STOPPING}:
             is_stopping = entry.message_id == _UNIT_STOPPING
-        if entry.message_id == _UNIT_STARTED:
+        if entry.message_id == _UNIT_STARTED and _SKIPPED.search(entry.text):
+            condition = _CONDITION.search(entry.text)
+            why = f"{condition[1]} is not met" if condition else "a condition of the unit is not met"
+            yield Change(entry.at, f"systemd skipped the start of the server: {why}", is_fault=True)
+        elif entry.message_id == _UNIT_STARTED:
             yield Change(entry.at, STARTED)
         elif entry.message_id == _UNIT_STOPPING:
             yield Change(entry.at, "the server was stopped")

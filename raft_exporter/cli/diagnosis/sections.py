@@ -1,4 +1,4 @@
-"""The first three parts of the output of ``doctor``: the answer, the changes, and the log."""
+"""The first two parts of the output of ``doctor``: the answer, and the changes."""
 
 from __future__ import annotations
 
@@ -9,30 +9,55 @@ from rich.console import RenderableType
 from rich.styled import Styled
 
 from raft_exporter.cli.diagnosis.context import ClusterContext
-from raft_exporter.cli.diagnosis.log_lines import ServerLog
+from raft_exporter.cli.diagnosis.own_steps import without_self_references
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.views.changes import NOW, Change, past_problems
+from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import EffectLine, Paragraph, problems
 from raft_exporter.views.times import duration, short_time
 
 _PAST_PROBLEMS: Final = 3
 
 
-def answer(context: ClusterContext, system: str, now: float) -> Iterator[RenderableType]:
-    """Yield the effect, the present and the recent problems, and the hosts to look at."""
-    health, past = context.health, past_problems(context.events or (), now)
-    present = {(each.check, each.peer) for each in (*health.checks, *health.confirming, *health.ending)}
-    yield EffectLine(health)
-    yield from problems(health)
-    for event in [each for each in past if (each.check, each.peer) not in present][:_PAST_PROBLEMS]:
-        yield Paragraph(f"ended {duration(max(now - event.at, 0))} ago: {event.text}")
+def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) -> Iterator[RenderableType]:
+    """Yield the effect, the present and the recent problems, and the hosts to look at.
+
+    ``is_brief``: leave out the recent problems while there is a present one.
+    """
+    own, elsewhere = context.health, context.elsewhere
+    past = past_problems(context.events or (), now)
+    views = [own, elsewhere.health] if elsewhere else [own]
+    present = {
+        (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
+    }
+    yield EffectLine(views[-1])
+    if elsewhere:
+        yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"
+        yield from [*_problems(elsewhere.health, context)] or ["no problem"]
+        yield "This sidecar reports:"
+    yield from _problems(own, context)
+    has_problem = any(view.checks or view.confirming or view.suspected for view in views)
+    recent = (
+        [] if is_brief and has_problem else [each for each in past if (each.check, each.peer) not in present]
+    )
+    for event in recent[:_PAST_PROBLEMS]:
+        # A sidecar also drops a problem when it loses sight of the cluster, or when another one hides it.
+        word = "last seen" if event.replaced_by or own.unknown or has_problem else "ended"
+        yield Paragraph(f"{word} {duration(max(now - event.at, 0))} ago: {event.text}")
     peers = {peer for _, peer in present} or {each.peer for each in past}
     others = (each for each in context.members if not each.own)
     if hosts := [each.name for each in others if each.id in peers or each.judged_state in DOWN]:
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
+
+
+def _problems(health: HealthView, context: ClusterContext) -> Iterator[Paragraph]:
+    if context.own_names:
+        others = {each.name for each in context.members if not each.own}
+        health = without_self_references(health, context.own_names - others, others)
+    return problems(health)
 
 
 def process_state(process: ServerProcess | None, now: float) -> Iterator[RenderableType]:
@@ -59,27 +84,3 @@ def changes_section(changes: Sequence[Change], unread: Sequence[str]) -> Iterato
         )
     if unread:
         yield Paragraph(f"Can't read {listed([*dict.fromkeys(unread)])}.", "dim", indented=True)
-
-
-def log_section(log: ServerLog, *, has_problem: bool) -> Iterator[RenderableType]:
-    """Yield the excerpt of a log that has lines."""
-    crash, last, before_restart, frequent = log.excerpt
-    written = f", last written at {short_time(last[-1].at)}" if last[-1].at else ""
-    yield Styled(f"The end of the server log ({log.source}){written}.", "bold")
-    if not has_problem:
-        yield "Even a healthy server logs some errors."
-    if log.timed_out:
-        yield "Reading it timed out, so lines or a crash can be missing."
-    yield Styled("It can contain secrets. To share this output, add --no-log.", "bold")
-    if crash:
-        yield f"The last crash{f', at {short_time(crash.at)}' if crash.at else ''}:"
-        yield f"  {crash.text}"
-    parts = {
-        "Before the last start:": [line.text for line in before_restart if line != crash],
-        "The last different lines:": [line.text for line in last],
-        "Other recent errors and warnings:": [f"{count}x {line.text}" for line, count in frequent],
-    }
-    for title, lines in parts.items():
-        if lines:
-            yield title
-            yield from (f"  {line}" for line in lines)

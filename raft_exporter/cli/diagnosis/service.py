@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
-from raft_exporter.cli.diagnosis.journal import entries, query
+from raft_exporter.cli.diagnosis.journal import newest
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.host_setup.processes import listens
 from raft_exporter.config.profiles import profile_of, server_commands
@@ -46,6 +46,12 @@ class HostService(NamedTuple):
         return [word for unit in self.units for word in _command_of(unit).split()]
 
     @property
+    def process_folders(self) -> list[Path]:
+        """Its folders in /proc. A killed server that is blocked on its disk is known only to its unit."""
+        pids = [unit.get("MainPID", "0") for unit in self.units]
+        return [self.process.folder] if self.process else [_PROC / pid for pid in pids if pid != "0"]
+
+    @property
     def in_journal(self) -> list[str]:
         """The options that select its log. systemd forgets a unit that is stopped and disabled."""
         by_name = [f"--identifier={self.program}"] if self.program else []
@@ -57,14 +63,26 @@ def find_service(command: str, unit: str | None) -> HostService:
     if unit:
         chosen = next((each for each in _units(unit) if each["Id"].startswith(unit)), {"Id": unit})
         return HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))
-    return _service(command, _units(_ALL)) if command else HostService("")
+    if not command:
+        return HostService("")
+    # The sidecar takes OpenBao for Vault until it has seen that server unsealed.
+    commands = (
+        [command, profile_of("openbao").command] if command == profile_of("vault").command else [command]
+    )
+    units = _units(_ALL)
+    services = [_service(each, units) for each in commands]
+    return next(iter(_present(services) if len(services) > 1 else ()), services[0])
 
 
 def known_services(system: str | None) -> list[HostService]:
     """Return the servers of a system, or of all known ones, that have a unit, a process or a log here."""
     command, units = profile_of(system).command, _units(_ALL)
-    services = [_service(each, units) for each in ([command] if command else server_commands())]
-    logging = (each for each in services if [*entries(query(*each.in_journal, limit=1))])
+    return _present([_service(each, units) for each in ([command] if command else server_commands())])
+
+
+def _present(services: Sequence[HostService]) -> list[HostService]:
+    """Return those that have a unit or a process. If none has, return those that have a log."""
+    logging = (each for each in services if newest(*each.in_journal, limit=1))
     return [each for each in services if each.units or each.process] or [*logging]
 
 

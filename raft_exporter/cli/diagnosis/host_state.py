@@ -1,0 +1,80 @@
+"""What is unusual about this host at the moment, from /proc: its data disk, and the pressure on it."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path, PurePath
+from typing import Final
+
+from raft_exporter.cli.diagnosis.programs import ProgramOutput
+from raft_exporter.cli.diagnosis.service import HostService
+from raft_exporter.cluster.names import listed
+
+_PROC: Final = Path("/proc")
+_READ_ONLY: Final = {"ro", "emergency_ro"}
+"""After an error, ext4 shows the second one since Linux 6.15."""
+_BLOCKED_FOR: Final = 1.0
+"""Seconds. The threads of a busy server wait for the disk all the time, but each wait is much shorter."""
+_PRESSURE: Final = {"io": ("I/O", 30.0), "memory": ("memory", 10.0), "cpu": ("a CPU", 50.0)}
+"""The name of each resource, and the percentage of time from which waiting for it is unusual."""
+
+
+def disk_faults(service: HostService, data_dir: str) -> list[str]:
+    """Return a sentence for each fault of the server's disk. ``data_dir`` can be empty."""
+    faults = []
+    if data_dir and _is_read_only(data_dir, is_servers_host=bool(service.process or service.units)):
+        faults.append(f"The data directory {data_dir} is read-only. To see why, run dmesg -T.")
+    if count := _blocked_threads(service.process_folders):
+        threads = "1 thread of the server has" if count == 1 else f"{count} threads of the server have"
+        faults.append(f"{threads} been blocked for over {_BLOCKED_FOR:g} s, probably on the disk (state D).")
+    return faults
+
+
+def pressure() -> list[str]:
+    """Return one sentence if tasks often wait for I/O, memory or a CPU. Not each kernel measures that."""
+    waits = []
+    for resource, (name, unusual) in _PRESSURE.items():
+        with suppress(OSError):
+            found = re.search(r"^some .*\bavg60=(\d+\.\d+)", (_PROC / "pressure" / resource).read_text())
+            if found and float(found[1]) >= unusual:
+                waits.append(f"for {name} {float(found[1]):.0f} %")
+    return [f"In the last minute, tasks on this host waited {listed(waits)} of the time."] if waits else []
+
+
+def _is_read_only(folder: str, *, is_servers_host: bool) -> bool:
+    """Return whether the mount that holds a folder is read-only.
+
+    A sidecar's container can have a read-only mount of a disk that works. There, only the state of the file
+    system itself counts. A hung disk would block a system call, so a program resolves the links.
+    """
+    path = PurePath(ProgramOutput("realpath", "--", folder).text().removesuffix("\n") or folder)
+    options_at: dict[PurePath, str] = {}
+    with suppress(OSError):
+        for line in (_PROC / "self/mountinfo").read_text(errors="replace").splitlines():
+            fields = line.split(" ")  # see proc_pid_mountinfo(5)
+            point = re.sub(r"\\([0-7]{3})", lambda escape: chr(int(escape[1], 8)), fields[4])
+            options_at[PurePath(point)] = f"{fields[5]},{fields[-1]}" if is_servers_host else fields[-1]
+    options = next((options_at[each] for each in (path, *path.parents) if each in options_at), "")
+    return not _READ_ONLY.isdisjoint(options.split(","))
+
+
+def _blocked_threads(processes: Sequence[Path]) -> int:
+    """Return how many threads stay in one uninterruptible wait for ``_BLOCKED_FOR`` seconds."""
+    if waiting := set(_waits(processes)):
+        time.sleep(_BLOCKED_FOR)
+        waiting &= set(_waits(processes))
+    return len(waiting)
+
+
+def _waits(processes: Sequence[Path]) -> Iterator[tuple[Path, str]]:
+    """Yield each thread in state D with its counts of context switches, which change when it runs."""
+    for process in processes:
+        with suppress(OSError):  # the process has ended
+            for thread in (process / "task").iterdir():
+                with suppress(OSError):
+                    status = (thread / "status").read_text(errors="replace")
+                    if "\nState:\tD" in status:
+                        yield thread, " ".join(re.findall(r"ctxt_switches:\s*(\d+)", status))

@@ -1,0 +1,96 @@
+"""Reads a server log from the journal: its end, and the lines around its last crash."""
+
+from __future__ import annotations
+
+import shlex
+import time
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from itertools import islice
+from typing import Final
+
+from raft_exporter.cli.diagnosis.crashes import CRASH, is_stack
+from raft_exporter.cli.diagnosis.journal import entries, query
+from raft_exporter.cli.diagnosis.log_formats import Line, parsed
+from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.programs import TIMEOUT
+
+_AROUND: Final = 5000
+"""Lines that are read before a crash, and after it. Longer stacks are skipped."""
+_LONGEST_STACKS: Final = 600.0
+"""Seconds that the journal needs at most for the stacks of one crash."""
+_PRECISION: Final = 0.02
+"""Seconds in which the journal takes fewer lines than ``_AROUND``."""
+_SAMPLE: Final = 20
+_LAST_CHANCE: Final = 1.0
+"""Seconds for each read around a crash, even if the search for it has used all the time."""
+
+
+def journal_log(selection: Sequence[str], since: float) -> ServerLog:
+    """Return the log that these options select. A crash ``since`` that Unix time can be before its end."""
+    journal = _Journal(selection)
+    lines, begins_in_stacks = journal.end()
+    crashed_at = None
+    if begins_in_stacks:
+        crashed_at = journal.start_of_stacks(lines[0])
+    elif len(lines) == MAX_LINES and not any(CRASH.match(line.text) for line in lines):
+        crashed_at = journal.last_crash(since)
+    if crashed_at is not None:
+        lines = [*(line for line in journal.around(crashed_at) if line.at <= lines[0].at), *lines]
+    return ServerLog(shlex.join(["journalctl", *selection]), excerpt_of(lines, since), journal.timed_out)
+
+
+class _Journal:
+    """The entries that a server wrote. All queries share one timeout."""
+
+    def __init__(self, selection: Sequence[str]) -> None:
+        self._selection, self._deadline = selection, time.monotonic() + TIMEOUT
+        self.timed_out = False
+
+    def end(self) -> tuple[list[Line], bool]:
+        """Return the last lines, oldest first, and whether they begin in the middle of long stacks."""
+        lines: list[Line] = []
+        stacks: Counter[str] = Counter()
+        for line in islice(self._lines("--reverse"), MAX_LINES):
+            lines.append(line)
+            stacks[line.pid] += is_stack(line.text)
+            if stacks[line.pid] > _AROUND:
+                break
+        return lines[::-1], bool(lines) and _are_stacks(lines[-_SAMPLE:], lines[-1].pid)
+
+    def start_of_stacks(self, among: Line) -> float:
+        """Return the Unix time at which the stacks with this line begin.
+
+        journalctl needs many seconds to read or search 700,000 lines, but it finds a time at once. So this
+        bisects the time, and looks at a few lines in each step.
+        """
+        before, within = among.at - _LONGEST_STACKS, among.at
+        while within - before > _PRECISION and not self.timed_out:
+            middle = (before + within) / 2
+            if _are_stacks([*islice(self._lines("--reverse", f"--until=@{middle:.6f}"), _SAMPLE)], among.pid):
+                within = middle
+            else:
+                before = middle
+        return before
+
+    def last_crash(self, since: float) -> float | None:
+        """Return the Unix time of the last crash, if there is one ``since`` that time."""
+        found = self._lines("--reverse", f"--grep={CRASH.pattern}", f"--since=@{since:.0f}")
+        return next((line.at for line in found), None)
+
+    def around(self, at: float) -> list[Line]:
+        """Return the lines before and after a Unix time, oldest first."""
+        before = [*islice(self._lines("--reverse", f"--until=@{at:.6f}", at_least=_LAST_CHANCE), _AROUND)]
+        after = islice(self._lines(f"--since=@{at + 1e-6:.6f}", at_least=_LAST_CHANCE), _AROUND)
+        return [*reversed(before), *after]
+
+    def _lines(self, *options: str, at_least: float = 0.0) -> Iterator[Line]:
+        output = query(*self._selection, *options, timeout=max(self._deadline - time.monotonic(), at_least))
+        yield from (parsed(each.text, each.at, each.pid) for each in entries(output) if each.pid != "1")
+        self.timed_out |= output.timed_out
+
+
+def _are_stacks(sample: Sequence[Line], pid: str) -> bool:
+    """Return whether most of these lines are stacks of one process, and their crash is not among them."""
+    stacks = sum(line.pid == pid and is_stack(line.text) for line in sample)
+    return 2 * stacks > len(sample) and not any(CRASH.match(line.text) for line in sample)

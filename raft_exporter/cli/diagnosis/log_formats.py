@@ -1,0 +1,126 @@
+"""Turns one line of a log into the text that the server wrote, with its time and its process.
+
+A log reaches ``doctor`` through journalctl, syslog, kubectl, Docker or the kubelet. Each of them puts a
+prefix before the server's line, or wraps it in JSON. The server itself can also write JSON.
+"""
+
+from __future__ import annotations
+
+import re
+import time
+from contextlib import suppress
+from datetime import datetime
+from typing import Any, Final, NamedTuple
+
+import msgspec
+
+TIME: Final = re.compile(r"\s*(\d{4}-\d\d-\d\dT\S+)")
+"""The time with which a server begins its own lines."""
+
+_LENGTH: Final = 1000
+_DAY: Final = 86_400.0
+_MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
+_ISO: Final = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d"
+_SENDER: Final = r" [\w.-]+ (?P<program>[\w./@()-]+)(?:\[(?P<pid>\d+)\])"
+_CONTAINER: Final = re.compile(r"\[pod/\S+\] ?|[\w.-]+ +\|(?: |$)")
+"""kubectl logs --prefix, and docker compose logs. A time can follow it."""
+_PREFIXES: Final = (
+    # journalctl, and syslog
+    re.compile(rf"(?P<time>[^\W\d]{{3,5}}\.? +\d\d? \d\d:\d\d:\d\d)(?:\.\d+)?{_SENDER}?: ?"),
+    # journalctl --output=short-iso, and rsyslog
+    re.compile(rf"(?P<time>{_ISO}\S*){_SENDER}: ?"),
+    # the files of the kubelet
+    re.compile(rf"(?P<time>{_ISO}\S*) std(?:out|err) [FP](?: |$)"),
+    # --timestamps of kubectl and Docker. The servers' own times have fewer digits.
+    re.compile(rf"(?P<time>{_ISO}\.\d{{7,9}}\S+)(?: |$)"),
+)
+_OF_JOURNALCTL: Final = re.compile(r"-- (Boot|Reboot|No entries|Logs begin|Journal begins)\b.*--\s*$")
+_AUDIT_TYPE: Final = re.compile(r'"type": ?"(request|response)"')
+
+
+class Line(NamedTuple):
+    """A line. Its Unix time is 0, and its ``pid`` and ``program`` are empty, if the log lacks them."""
+
+    text: str
+    at: float = 0.0
+    pid: str = ""
+    program: str = ""
+
+
+def unwrapped(text: str) -> Line:
+    """Return a line of a file or a pipe, without what another program has added to it."""
+    if container := _CONTAINER.match(text):
+        text = text[container.end() :]
+    for pattern in _PREFIXES:
+        if prefix := pattern.match(text):
+            fields = prefix.groupdict("")
+            text = text[prefix.end() :].replace("#011", "\t")  # rsyslog's escape for a tab
+            line = parsed(text, _unix_time(fields["time"]), fields.get("pid", ""))
+            return line._replace(program=fields.get("program", ""))
+    match _json(text) if '"MESSAGE"' in text or text.startswith('{"log"') else None:
+        case {"log": str(message), "time": str(when)}:
+            return parsed(message, _unix_time(when))
+        case {"MESSAGE": message, "__REALTIME_TIMESTAMP": str(microseconds), **more}:
+            at = int(microseconds) / 1e6 if re.fullmatch("[0-9]{1,17}", microseconds) else 0.0
+            line = parsed(journal_text(message), at, str(more.get("_PID", "")))
+            return line._replace(program=str(more.get("SYSLOG_IDENTIFIER", "")))
+    return parsed("" if _OF_JOURNALCTL.match(text) else text)
+
+
+def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
+    """Return a line that the server wrote, as text of a limited length.
+
+    Without ``at``, it has the time with which it begins. An entry of Vault's audit log becomes an empty line:
+    an audit device on standard output writes two for each request, and they say nothing about the server.
+    """
+    if '"request":' in text and _AUDIT_TYPE.search(text):
+        text = ""
+    elif fields := _json(text):
+        text = _as_text(fields)
+    if not at and (own := TIME.match(text)):
+        at = _unix_time(own[1])
+    return Line(shortened(text.rstrip()), at, pid)
+
+
+def journal_text(message: Any) -> str:
+    """Return a message of the journal. It is a list of bytes if the line has control characters."""
+    if isinstance(message, list):
+        with suppress(TypeError, ValueError):  # an entry with several messages
+            return bytes(message).decode(errors="replace")
+    return message if isinstance(message, str) else ""
+
+
+def shortened(text: str) -> str:
+    """Return the beginning of a very long line."""
+    return text if len(text) <= _LENGTH else f"{text[:_LENGTH]}..."
+
+
+def _json(text: str) -> dict[str, Any]:
+    """Return the fields of a JSON object. There are none if the text is something else."""
+    if text.startswith("{"):
+        with suppress(msgspec.DecodeError, RecursionError):
+            return dict(msgspec.json.decode(text))
+    return {}
+
+
+def _as_text(fields: dict[str, Any]) -> str:
+    """Return a JSON line of hclog as its text format has it. Other loggers get their fields as they are."""
+    when, level, module, message = (
+        fields.pop(f"@{key}", "") for key in ("timestamp", "level", "module", "message")
+    )
+    head = when, level and f"[{level}]".upper(), module and f"{module}:", message
+    words = (*map(str, head), *(f"{key}={value}" for key, value in fields.items()))
+    return " ".join(" ".join(words).split())
+
+
+def _unix_time(text: str) -> float:
+    """Return the time of ISO 8601 or of syslog, or else 0. Syslog's is local, and has no year."""
+    with suppress(ValueError, OverflowError):
+        if text[:1].isdigit():
+            return datetime.fromisoformat(text).timestamp()
+        month, day, clock = text.split()
+        now, date = time.time(), f"{_MONTHS.index(month) + 1:02}-{int(day):02}T{clock}"
+        year = time.localtime(now).tm_year
+        at = datetime.fromisoformat(f"{year}-{date}").timestamp()
+        return at if at < now + _DAY else datetime.fromisoformat(f"{year - 1}-{date}").timestamp()
+    return 0.0

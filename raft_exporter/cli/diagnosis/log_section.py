@@ -1,0 +1,136 @@
+"""The part of ``doctor`` that shows the server log. On one screen, it has the lines that matter most."""
+
+from __future__ import annotations
+
+import textwrap
+from collections.abc import Callable, Iterator, Sequence
+from itertools import groupby
+from math import inf
+from typing import Final, NamedTuple
+
+from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
+from rich.styled import Styled
+from rich.text import Text
+
+from raft_exporter.cli.diagnosis.log_formats import Line
+from raft_exporter.cli.diagnosis.log_lines import Crash, Excerpt, ServerLog, level
+from raft_exporter.views.terminal.plain_text import plain
+from raft_exporter.views.times import short_time
+
+Fits = Callable[[Sequence[RenderableType]], bool]
+"""Returns whether a section fits into the room that is left on the screen."""
+
+_LAST: Final = "The last different lines:"
+_ROWS_OF_LINE: Final = 3
+_BEFORE_PROBLEM: Final = 60.0
+_NARROWEST: Final = 20
+_FINAL_LINES: Final = 2
+"""The last lines of a process are shown first, whatever their level is."""
+_CRASH, _FINAL, _ERROR, _WARNING, _OTHER, _OF_SIDECAR = range(6)
+"""The ranks of the lines. If room is short, those of a lower rank are shown."""
+_RANK_OF_LEVEL: Final = (_OTHER, _WARNING, _ERROR)
+
+
+class _Entry(NamedTuple):
+    """A line of the log, with the title under which it stands."""
+
+    title: str
+    text: str
+    rank: int
+
+
+class _LogText:
+    """A line of the log, indented. ``is_short``: leave out its middle if it needs more than three rows.
+
+    The end stays, because an error of Go ends with its root cause.
+    """
+
+    def __init__(self, text: str, *, is_short: bool) -> None:
+        self._text, self._is_short = text, is_short
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        """Render with the width of the console. Without one, such as in a pipe, the text stays one line."""
+        text, width = plain(self._text, options.encoding), max(options.max_width - 4, _NARROWEST)
+        rows = [text] if options.no_wrap else textwrap.wrap(text, width, break_on_hyphens=False)
+        if self._is_short and len(rows) > _ROWS_OF_LINE:
+            rows = [*rows[: _ROWS_OF_LINE - 1], f"...{text[3 - width :]}"]
+        for number, row in enumerate(rows):
+            yield Text(f"{'    ' if number else '  '}{row}")
+
+
+def log_section(
+    log: ServerLog, *, has_problem: bool, since: float, began: float, fits: Fits | None
+) -> list[RenderableType]:
+    """Return the excerpt of a log that has lines. Without ``fits``, it is complete.
+
+    The lines before a crash matter if it was ``since`` that Unix time. The present problems ``began`` at
+    that Unix time, which is 0 if there are none.
+    """
+    head, entries = [*_head(log, has_problem=has_problem)], [*_entries(log.excerpt, since)]
+    is_dated = all(crash.until < inf for crash in log.excerpt.crashes)
+    is_old = is_dated and 0 < log.excerpt.written_at < began - _BEFORE_PROBLEM
+    head += ["It ends over a minute before the problem began."] * is_old
+    if fits is None:
+        return [*head, *_under_titles(entries, is_short=False)]
+    if not has_problem:  # to pick out the errors of a healthy server would suggest a fault
+        entries = [each._replace(rank=_OTHER) for each in entries if each.title == _LAST] or entries
+    elif is_old:  # its errors would read like the cause
+        entries = [each for each in entries if each.rank <= _FINAL] or entries
+    ranked = sorted(range(len(entries)), key=lambda number: (entries[number].rank, -number))
+    section = head
+    for count in range(1, len(ranked) + 1):
+        longer = [*head, *_under_titles([entries[each] for each in sorted(ranked[:count])], is_short=True)]
+        if count > 1 and not fits(longer):
+            break
+        section = longer
+    return section
+
+
+def _head(log: ServerLog, *, has_problem: bool) -> Iterator[RenderableType]:
+    written = f", last written at {short_time(log.excerpt.written_at)}" if log.excerpt.written_at else ""
+    yield Styled(f"The end of the server log ({log.source}){written}.", "bold")
+    if not has_problem:
+        yield "Even a healthy server logs some errors."
+    if log.timed_out:
+        yield "Reading it timed out, so lines or a crash can be missing."
+    yield Styled("It can contain secrets. To share this output, add --no-log.", "bold")
+
+
+def _entries(excerpt: Excerpt, since: float) -> Iterator[_Entry]:
+    """Yield all lines, in the order in which they are shown."""
+    for crash in excerpt.crashes[-1:]:
+        title, is_recent = f"The last crash{_time_of(crash)}:", crash.until >= since
+        yield _Entry(title, crash.line.text, _CRASH)
+        if crash.function:
+            yield _Entry(title, f"in {crash.function}", _CRASH)
+        for entry in _ranked("Before the crash:", crash.before):
+            yield entry if is_recent else entry._replace(rank=_OTHER)
+    yield from _ranked("Before the last start:", excerpt.before_restart)
+    yield from _ranked(_LAST, excerpt.last)
+    for line, count in excerpt.frequent:
+        rank = _RANK_OF_LEVEL[level(line) - 1]  # the same level among the last lines matters more
+        yield _Entry("Other recent errors and warnings:", f"{count}x {line.text}", rank)
+    for line, count in excerpt.of_sidecar:
+        yield _Entry("Probably caused by the requests of a sidecar:", f"{count}x {line.text}", _OF_SIDECAR)
+
+
+def _ranked(title: str, lines: Sequence[Line]) -> Iterator[_Entry]:
+    for line in lines:
+        yield _Entry(
+            title, line.text, _FINAL if line in lines[-_FINAL_LINES:] else _RANK_OF_LEVEL[level(line)]
+        )
+
+
+def _time_of(crash: Crash) -> str:
+    if not crash.line.at:
+        return ""
+    if crash.is_exact:
+        return f", at {short_time(crash.line.at)}"
+    before = f" and before {short_time(crash.until)}" if crash.until < inf else ""
+    return f", some time after {short_time(crash.line.at)}{before}"
+
+
+def _under_titles(entries: Sequence[_Entry], *, is_short: bool) -> Iterator[RenderableType]:
+    for title, group in groupby(entries, lambda each: each.title):
+        yield title
+        yield from (_LogText(each.text, is_short=is_short) for each in group)

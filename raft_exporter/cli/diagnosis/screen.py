@@ -1,0 +1,41 @@
+"""Prints the sections of ``doctor``, and measures how much of one screen they leave for the log."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final, TypeAlias
+
+from rich.console import RenderableType
+from rich.table import Table
+
+from raft_exporter.cli.diagnosis.log_section import Fits
+from raft_exporter.cli.terminal import Terminal
+
+Section: TypeAlias = Sequence[RenderableType]
+
+_ROWS: Final = {True: 39, False: 15}
+"""The rows of the output with a problem, and without one. The prompt needs one more."""
+_FEWEST_FOR_LOG: Final = {True: 10, False: 6}
+"""The log gets these rows even if the other sections fill the screen."""
+
+
+def show_sections(*sections: Section) -> None:
+    """Print the sections that are not empty, with an empty line between them."""
+    terminal = Terminal()
+    for number, section in enumerate(filter(None, sections)):
+        for part in ["", *section] if number else section:
+            if isinstance(part, Table):
+                terminal.print(part)
+            else:
+                terminal.show(part)
+
+
+def room_beside(*others: Section, has_problem: bool, servers: int = 1) -> Fits:
+    """Return the test whether a log fits beside the other sections. Several ``servers`` share the screen."""
+    terminal = Terminal()
+
+    def rows(section: Section) -> int:
+        return sum(len(terminal.render_lines(part, pad=False)) for part in section)
+
+    left = _ROWS[has_problem] // servers - sum(rows(section) + 1 for section in others if section)
+    return lambda log: rows(log) <= max(left, _FEWEST_FOR_LOG[has_problem])
