@@ -93,7 +93,7 @@ async def test_it_shows_the_members_as_the_autopilot_reports_them(system):
         "n2 voter failing n2:1 1.50s 42 1.2.3",
         "n3 non-voter passing n3:1 1.50s 42 1.2.3",
     ]
-    assert "do not base a restart on this" in end
+    assert "Do not base a restart on them" in end
     assert max(map(len, end.splitlines())) < 80
     assert (result.exit_code, result.stderr) == (0, "")
     assert end.endswith("sudo -E raft-exporter setup --cluster prod\n")

@@ -59,6 +59,7 @@ async def autopilot_account(api: Api, region: str) -> Account:
             return Account(fault=NO_LEADER)
         if b"No path to region" in answer.body:
             return Account(fault="the server knows no running server in the region that NOMAD_REGION names")
+        return Account(fault="the server answers with status 500, as it does when it can't reach the leader")
     state = decode(
         AUTOPILOT, answer if reports_unhealthy(answer) else successful(AUTOPILOT, answer), _SERVERS
     )

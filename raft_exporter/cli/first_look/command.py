@@ -53,7 +53,8 @@ def first_look(node: str, flags: TlsConfig, terminal: Terminal) -> None:
         terminal.show(f"{unknown} unknown: {account.fault}.", "Writes may be blocked. Try one.")
         sys.exit(1)
     terminal.show(
-        "A dead server can pass for a minute, so do not base a restart on this.", *_next_step(account.members)
+        "A dead server can still show its old values. Do not base a restart on them.",
+        *_next_step(account.members),
     )
 
 
