@@ -2,6 +2,7 @@
 
 import re
 import socket
+import time
 from pathlib import Path
 
 import msgspec
@@ -10,6 +11,8 @@ import requests
 from msgspec.structs import replace
 
 from raft_exporter.sources.node_api.registry import SYSTEMS
+from raft_exporter.storage.events import EntryKind
+from raft_exporter.views.api_responses import Event, Events
 from raft_exporter.views.cluster_view import HealthView
 from tests.cli.commands import API, NO_SIDECAR, URL, answer, printed, run
 from tests.web.fake_sidecar import cluster, member, offline_check
@@ -125,6 +128,16 @@ def test_beside_a_removed_server_it_shows_what_another_sidecar_reports(requests_
     assert (effect, source.endswith("n3's sidecar reports:")) == ("! Needs attention", True)
     assert ("n1 is offline" in problem, step) == (True, "  Start n1. Then read the output below.")
     assert f"unknown: {REMOVED.unknown}" in rest
+
+
+def test_the_changes_begin_an_hour_before_the_problem_that_another_sidecar_reports(
+    requests_mock, monkeypatch
+):
+    old = replace(N1_IS_DOWN, checks=(replace(N1_IS_DOWN.checks[0], since_seconds=7200.0),))
+    requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(old))
+    joined = Event(1, time.time() - 7300, EntryKind.JOINED, "n4", text="n4 joined")
+    answer(requests_mock, "events", Events((joined,), 1))
+    assert "n4 joined" in "".join(beside(requests_mock, monkeypatch, REMOVED, removed=True))
 
 
 def test_if_no_other_sidecar_answers_the_effect_stays_unknown(requests_mock, monkeypatch):

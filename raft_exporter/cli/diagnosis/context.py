@@ -44,6 +44,11 @@ class ClusterContext(NamedTuple):
     elsewhere: OtherSidecar | None = None
     """Only if the sidecar can't judge the cluster, and another one can."""
 
+    @property
+    def healths(self) -> list[HealthView]:
+        """What this sidecar reports, and then what the other one does."""
+        return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
+
 
 def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterContext:
     """Return what the sidecar answers. ``is_beside_server``: its server runs on the host of this command."""

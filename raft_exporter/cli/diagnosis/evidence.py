@@ -32,7 +32,8 @@ class Diagnosis:
     def __init__(self, context: ClusterContext, *, is_troubled: bool) -> None:
         self._context, self._now = context, time.time()
         health = context.health
-        present = [each for each in (*health.checks, *health.confirming) if each.check != TEST_ALERT.name]
+        listed = (each for view in context.healths for each in (*view.checks, *view.confirming))
+        present = [each for each in listed if each.check != TEST_ALERT.name]
         past = past_problems(context.events or (), self._now)
         starts = [self._now - each.since_seconds for each in present]
         self._began = min(starts, default=0.0)

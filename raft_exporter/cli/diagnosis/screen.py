@@ -15,7 +15,7 @@ Section: TypeAlias = Sequence[RenderableType]
 
 _ROWS: Final = {True: 39, False: 15}
 """The rows of the output with a problem, and without one. The prompt needs one more."""
-_FEWEST_FOR_LOG: Final = {True: 10, False: 6}
+_FEWEST_FOR_LOG: Final = {True: 8, False: 6}
 """The log gets these rows even if the other sections fill the screen."""
 
 

@@ -29,7 +29,7 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
     """
     own, elsewhere = context.health, context.elsewhere
     past = past_problems(context.events or (), now)
-    views = [own, elsewhere.health] if elsewhere else [own]
+    views = context.healths
     present = {
         (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
     }
