@@ -36,7 +36,7 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
     yield EffectLine(views[-1])
     if elsewhere:
         yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"
-        yield from [*_problems(elsewhere.health, context)] or ["no problem"]
+        yield from [*_problems(elsewhere.health, context)] or [Paragraph("no problem")]
         yield "This sidecar reports:"
     yield from _problems(own, context)
     has_problem = any(view.checks or view.confirming or view.suspected for view in views)
