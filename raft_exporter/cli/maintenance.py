@@ -15,7 +15,7 @@ from msgspec.structs import replace
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
-from raft_exporter.cli.restarted_servers import THIS_NODE, Restart, restarts_of
+from raft_exporter.cli.restarted_servers import THIS_NODE, ServersBySystem, restarts_of
 from raft_exporter.cli.safe_to_restart import are_safe, described, named, wait_until_safe
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
@@ -100,7 +100,7 @@ def start(
         chosen = sidecars.system_of(member)
         clients = {chosen: sidecars.all()[chosen]}
 
-    def agreeing() -> Restart:
+    def agreeing() -> ServersBySystem:
         """Return the servers that only agree. Unless they restart, a maintenance would not end by itself."""
         servers = restarts_of(sidecars, [member])[member]
         return {system: each for system, each in servers.items() if system and system not in clients}
@@ -201,7 +201,7 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
 
 
 def _wait_for_turns(
-    turns: Mapping[str, _Turn], agreeing: Callable[[], Restart], patience: float
+    turns: Mapping[str, _Turn], agreeing: Callable[[], ServersBySystem], patience: float
 ) -> dict[str, RestartAdvice]:
     """Return the advice of each system. It is safe only if the other sidecars have reserved the restart."""
 

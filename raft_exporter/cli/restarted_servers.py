@@ -60,11 +60,11 @@ class RestartedServer(NamedTuple):
         return replace(answers[0], name=" or ".join(each.name for each in answers), leader=False, urgent="")
 
 
-Restart: TypeAlias = dict[str, RestartedServer]
+ServersBySystem: TypeAlias = dict[str, RestartedServer]
 """The servers that one restart stops, by system. The first system decides the order of several restarts."""
 
 
-def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Restart]:
+def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, ServersBySystem]:
     """Return the servers that the restart of each name stops.
 
     ClientError if a sidecar of this host does not know its members, because any of them can be affected.
@@ -90,7 +90,7 @@ def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Rest
     return restarts
 
 
-def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, Restart]:
+def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, ServersBySystem]:
     """Return the same for each member of the first system, by its id."""
     clients = sidecars.all()
     views = _views(clients)
@@ -119,8 +119,11 @@ def _is_name_with_region(name: str, system: str, view: ClusterView) -> bool:
 
 def _with_other_systems(
     clients: Mapping[str, SidecarClient], views: Mapping[str, ClusterView], named: _Named
-) -> Restart:
-    """Return the named servers, and after them those of the other systems on the same host."""
+) -> ServersBySystem:
+    """Return the named servers, and after them those of the other systems on the same host.
+
+    The anchors of a system are the members that the name fits in the other systems. They locate the host.
+    """
     restart = {system: RestartedServer(clients[system], [name]) for system, (name, _) in named.items()}
     for system, view in views.items():
         anchors = [

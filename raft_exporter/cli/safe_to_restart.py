@@ -12,7 +12,12 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
-from raft_exporter.cli.restarted_servers import THIS_NODE, Restart, restarts_of, restarts_of_all_members
+from raft_exporter.cli.restarted_servers import (
+    THIS_NODE,
+    ServersBySystem,
+    restarts_of,
+    restarts_of_all_members,
+)
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
@@ -107,7 +112,7 @@ def _lines(advice: RestartAdvice) -> list[str]:
     return lines
 
 
-def next_advice(restarts: Mapping[str, Restart]) -> dict[str, RestartAdvice]:
+def next_advice(restarts: Mapping[str, ServersBySystem]) -> dict[str, RestartAdvice]:
     """Return the advice of each system for the member to restart next.
 
     Its id is the member's name in ``restarts``, so that a script finds it in its list.
