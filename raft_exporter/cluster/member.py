@@ -173,6 +173,8 @@ class Member:
         """When its own sidecar last answered, without a report, that it is sealed."""
         self.not_joined_at = NEVER
         """When its own sidecar last answered, without a report, that the server has no data."""
+        self.ended_at = NEVER
+        """When its own sidecar last saw that its process was gone. The probes of this one can miss that."""
         self.heartbeat_failed_at = NEVER
         """The first heartbeat of this leader that failed after the last contact of any sidecar."""
         self._probe_failed = False
@@ -431,9 +433,7 @@ class Member:
         known.reported_main_loop_at = max(known.reported_main_loop_at, reports.reported_main_loop_at)
         if known.portless and not self._awaits(heartbeats):
             known.contact_at = max(known.contact_at, known.reported_at)  # it has no other contact
-        # Without a port to probe, only its own sidecar sees the process end.
-        if known.portless:
-            self._refused_at = max(self._refused_at, reports.reported_closed_at)
+        self.ended_at = max(self.ended_at, reports.reported_closed_at)
         self._end_stall()
         evidence = replace(
             known,
@@ -476,7 +476,7 @@ class Member:
         """
         known = self.evidence
         has_worked = max(self.main_loop_heard_at, self.log_changed_at) > known.stalled_since
-        ended_at = max(self._refused_at, self.moved_at)
+        ended_at = max(self._refused_at, self.moved_at, self.ended_at)
         is_new_process = known.stalled_since < ended_at < self.heard_at
         if has_worked or is_new_process:
             known.stalled_since = NEVER

@@ -653,6 +653,7 @@ class ClusterState:
         self.node.closed_since = (self.node.closed_since or now) if lost.refused else None
         if own := self.own:
             own.evidence.status_at = NEVER
+            own.ended_at = now if lost.main_loop else own.ended_at
             if lost.observer or lost.refused:
                 own.add_disconnect(now)
         self._set_role(Role.UNKNOWN)
