@@ -12,6 +12,7 @@ from collections.abc import Iterable, Set
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.evidence import Report
+from raft_exporter.cluster.quorum import majority
 
 _NEWER: Final = 2.0
 """Seconds by which another node must have had a leader for longer. Polls and reports are that inexact."""
@@ -21,6 +22,8 @@ class OwnKnowledge(NamedTuple):
     """The voters as this sidecar knows them, and how recent that knowledge is."""
 
     voters: Set[str]
+    """They include those that have departed according to earlier reports."""
+    departed: Set[str]
     log_index: int | None
     """The last entry of the node's log, if the node reads its configuration from that log."""
     leaderless_for: float | None
@@ -28,8 +31,12 @@ class OwnKnowledge(NamedTuple):
 
 
 def departed_voters(own: OwnKnowledge, reports: Iterable[Report]) -> set[str]:
-    """Return those of our voters that a newer configuration in one of the reports lacks."""
-    return {peer for report in reports for peer in _lacking_in(report, own)}
+    """Return those of our voters that a newer configuration in one of the reports lacks.
+
+    A majority of the voters always remains. That limits the harm of a false report.
+    """
+    departed = {peer for report in reports for peer in _lacking_in(report, own)} | own.departed
+    return departed if len(own.voters - departed) >= majority(len(own.voters)) else set()
 
 
 def _lacking_in(report: Report, own: OwnKnowledge) -> Set[str]:

@@ -567,7 +567,8 @@ class ClusterState:
         log = self._own_log(now)
         is_from_log = self.configuration is not None and not self.configuration.needs_leader
         own = OwnKnowledge(
-            voters={member.server.id for member in self.members.voters},
+            voters={member.server.id for member in self.members.voters} | self._departed,
+            departed=self._departed,
             log_index=log.index if log and is_from_log else None,
             leaderless_for=age(self.node.had_leader_at, now),
         )

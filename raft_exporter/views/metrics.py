@@ -67,7 +67,11 @@ NODE_CLUSTER: Final = Metric(
     "1, with the id of the server's cluster, while it reports one. Vault and OpenBao do.",
     ("cluster_id",),
 )
-NODE_SEALED: Final = Metric("raft_node_sealed", _G, f"Whether the server runs, but is sealed. {_UNKNOWN}")
+NODE_SEALED: Final = Metric(
+    "raft_node_sealed",
+    _G,
+    f"Whether the server runs, but is sealed. A server without data calls itself sealed too. {_UNKNOWN}",
+)
 NODE_CERTIFICATE_EXPIRY: Final = Metric(
     "raft_node_certificate_expiry_timestamp_seconds",
     _G,

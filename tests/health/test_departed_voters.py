@@ -108,5 +108,12 @@ NEWER = Report("n3", (), configuration=Configuration((N2, N3)), log=ReportedLog(
 )
 def test_only_a_newer_configuration_counts(own_log, own_leaderless_for, report, departed):
     assert (
-        departed_voters(OwnKnowledge({"n1", "n2", "n3"}, own_log, own_leaderless_for), [report]) == departed
+        departed_voters(OwnKnowledge({"n1", "n2", "n3"}, set(), own_log, own_leaderless_for), [report])
+        == departed
     )
+
+
+def test_reports_never_remove_most_voters_not_even_one_after_the_other():
+    voters, alone = {"n1", "n2", "n3"}, replace(NEWER, configuration=Configuration((N3,)))
+    assert departed_voters(OwnKnowledge(voters, set(), 10, None), [alone]) == set()
+    assert departed_voters(OwnKnowledge(voters, {"n2"}, 10, None), [NEWER]) == set()
