@@ -120,13 +120,15 @@ class Sidecar:
         self._access = Access(self._rejected)
         self._others = OtherSidecars(self.state, self._take, self.overrides.take, lambda: self._access.token)
         self._introductions = Introductions()
-        self._node = NodeSources(self.state, self._take, self._now, lambda: self._stored_node)
+        self._namespace, self._host = pod_namespace(), socket.gethostname()
+        self._node = NodeSources(
+            self.state, self._take, self._now, lambda: self._stored_node, is_in_pod=bool(self._namespace)
+        )
         self._probing = ProbeSource(
             self.state, self._take, lambda: self._node.kind, lambda: self._node.raft_requires_tls
         )
         self._environment_token = token
         self._server = self._make_server()
-        self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._instance = (own_instance(os.environ) or PLAIN).instance
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
@@ -381,6 +383,7 @@ class Sidecar:
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
             host=self._host,
+            namespace=self._namespace,
             instance=self._instance,
             introduction=PresumedMember() if self.state.node.id else self._introductions.current(self._now()),
             booted_at=self._booted_at,

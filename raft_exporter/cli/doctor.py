@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import shlex
 import socket
 import sys
 from collections.abc import Iterator, Sequence
@@ -13,10 +12,11 @@ from msgspec.structs import replace
 from rich.styled import Styled
 from rich.table import Table
 
+from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import from_files, from_sidecar
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import file_log
-from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog
+from raft_exporter.cli.diagnosis.log_lines import ServerLog
 from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
 from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services
 from raft_exporter.cli.host_sidecars import is_on_host
@@ -128,20 +128,14 @@ def _without_sidecar(
             yield diagnosis.log_excerpt(fits)
 
 
-def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bool) -> list[str]:
+def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bool) -> Section:
     """Return how to get the log if it is not here. One container can't read the log of another."""
     if not is_here:
         return [
             for_system(f"To see the server log, run raft-exporter doctor on {server.host}.", client.system)
         ]
-    if not (namespace := pod_namespace()):
-        return []
-    pod = shlex.join([server.host, "--namespace", namespace])
-    return [
-        "To see the server log, run this. If the server has restarted, add --previous to the first command:",
-        f"  kubectl logs {pod} --container {server.container or 'CONTAINER'} --tail={MAX_LINES} "
-        f"| kubectl exec -i {pod} --container raft-exporter -- raft-exporter doctor --log-file -",
-    ]
+    namespace = pod_namespace()
+    return pod.log_command(server.host, namespace) if namespace else []
 
 
 def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Section:

@@ -13,17 +13,20 @@ import yaml
 from raft_exporter.health.inputs.profile import Profile
 
 _FILE: Final[dict[str, dict[str, Any]]] = yaml.safe_load(Path(__file__).with_suffix(".yml").read_bytes())
+_IN_POD: Final = _FILE.pop("pod")
 _SEALS: Final = {True: "auto_unseal", False: "unseal_keys", None: ""}
 
 
 @lru_cache(maxsize=16)
-def profile_of(system: str | None, version: str = "", *, auto_unseal: bool | None = None) -> Profile:
+def profile_of(
+    system: str | None, version: str = "", *, auto_unseal: bool | None = None, in_pod: bool = False
+) -> Profile:
     """Return the profile of a system. If its version or its seal is unknown, the words fit each one."""
     words = dict(_FILE.get(system or "", {}))
     for condition, more in words.pop("when", {}).items():
         if condition == _SEALS[auto_unseal] or () < _numbers(condition) <= _numbers(version):
             words |= more
-    return msgspec.convert(words, Profile)
+    return msgspec.convert(words | _IN_POD if in_pod else words, Profile)
 
 
 def server_commands() -> list[str]:

@@ -9,7 +9,7 @@ vault: &vault
   has_seal: true
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
-  join: On {member}, run vault operator raft join with the active server's address, and unseal {it} if necessary.
+  join: On {member}, run vault operator raft join with the leader's URL, and unseal {it} if necessary.
   rejoin: change node_id, start it, run vault operator raft join, and unseal it
   start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
@@ -33,6 +33,7 @@ vault: &vault
       unseal_keys:
         start: Start {member} and unseal {it}. If that fails, run raft-exporter doctor there to see the log.
         unseal: Unseal {member}.
+        needs_keys: true
         after_start: Unseal each server.
       auto_unseal:
         start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
@@ -50,7 +51,7 @@ openbao:
   <<: *vault
   command: bao server
   container: openbao
-  join: On {member}, run bao operator raft join with the active server's address, and unseal {it} if necessary.
+  join: On {member}, run bao operator raft join with the leader's URL, and unseal {it} if necessary.
   rejoin: start it, run bao operator raft join, and unseal it
   remove_peer: run bao operator raft remove-peer {id} on another server
   restore: >-
@@ -126,3 +127,33 @@ seaweedfs: &no_recovery
   other_recovery: Follow the recovery procedure in the program's documentation, or restore a backup into a new cluster.
 orchestrator: *no_recovery
 dapr: *no_recovery
+
+# In Kubernetes, these words replace those of each system. Nobody can start a pod, or keep it stopped.
+pod:
+  start: Find out why the server in {member} is not running. If its log ends without an error, describe the pod.
+  start_if_down: "{unseal_too}"
+  instead:
+    "Run kill -9 on the server process of {member}, so": "Delete the pod of {member}, so"
+    "A normal stop may hang. Then keep it stopped (systemctl stop) until its disk works.": "Keep its volume, and check the disk."
+    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. After the repair:": >-
+      Check the volume of {member}, and the disk of {its} node. Keep the data.
+    "run kill -9 on that process": delete that pod with --now
+    "stop the server with kill -9": delete the pod with --now
+    "A hung one needs kill -9.": Delete a hung pod with --now.
+    "Ping {member} from another server, and check power and network. If a host is off, {boot}. Otherwise, run raft-exporter doctor there.": >-
+      Check the pod of {member}, its node, and the network.
+    "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, run raft-exporter doctor there, and repair the network.": >-
+      Check the pod of {member}, its node, and the network policies.
+    "Check network and power: open the console of the other voters. If a host is off, {boot}.": Check the pods of the other voters, and their nodes.
+    "Check the service on {member}.": Read the log of {member}.
+    "Check power and network of {member}.": Check the pod of {member}.
+    ", and start {it} if not.": "."
+    " Otherwise, start it.": " Otherwise, find out why its pod is not running."
+    " Start the server if it is not running.": ""
+    "Start the voters that are down.": Find out why the voters are down.
+    "Start any voter that is down.": Check that all pods are running.
+    "Start the other sidecar if it has stopped. Otherwise, check the firewall": Check that the other sidecar is running, and check the network policies
+    "On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token)": Put a new token into the sidecars' Secret
+    "renew node.api.token_file on all hosts (raft-exporter setup --replace token)": put a new token into the sidecars' Secret
+    "on all hosts (raft-exporter setup --replace tls)": in the sidecars' Secret
+    "on {member}, and on each host with a copy (raft-exporter setup --replace tls)": in the sidecars' Secret

@@ -74,8 +74,11 @@ class NodeSources:
         take: Callable[[Evidence], None],
         now: Callable[[], float],
         stored_id: Callable[[], str | None],
+        *,
+        is_in_pod: bool = False,
     ) -> None:
         self._state = state
+        self._is_in_pod = is_in_pod
         self._stored_id = stored_id
         self._finder = Finder(self._session)
         self._found: NodeConfig | None = None
@@ -160,7 +163,7 @@ class NodeSources:
     def profile(self) -> Profile:
         """The words for the system of the node."""
         name, version, auto_unseal = Product() if self._api is None else self._api.product
-        return profile_of(name or self.system, version, auto_unseal=auto_unseal)
+        return profile_of(name or self.system, version, auto_unseal=auto_unseal, in_pod=self._is_in_pod)
 
     @property
     def is_on_this_host(self) -> bool:

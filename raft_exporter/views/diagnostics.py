@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec import Struct
 
 from raft_exporter.cluster.addresses import host_of, is_loopback
-from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, age
@@ -392,6 +392,8 @@ def _raft_port(
         return Check(name, True, "open for members only; its own sidecar reports its state")
     if member.probe_sign in _PROBE_SIGNS:
         text, hint = _PROBE_SIGNS[member.probe_sign]
+        if member.probe_sign is Sign.UNRESOLVED and around.is_in_pod:
+            hint = f"its pod is probably not running. If it is, {hint}"
         return Check(name, False, text.format(host=host_of(member.server.address)), hint)
     return _failed_port(name, member, around, thresholds)
 

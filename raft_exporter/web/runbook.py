@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import html
+import io
 import posixpath
 import re
+import tarfile
+import time
 from functools import cache
 from itertools import pairwise
 from typing import TYPE_CHECKING, Final
@@ -13,7 +16,7 @@ from typing import TYPE_CHECKING, Final
 from aiohttp import web
 
 from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
-from raft_exporter.web.page import POLICY
+from raft_exporter.web.page import POLICY, static_files
 
 if TYPE_CHECKING:
     from markdown_it.token import Token
@@ -30,7 +33,7 @@ _PAGE: Final = """\
 <link rel="stylesheet" href="page.css">
 </head>
 <body class="manual">
-<header><nav aria-label="Links"><a href="../">Status page</a><a href="runbook.html">Runbook</a></nav></header>
+<header><nav aria-label="Links">{status_link}<a href="runbook.html">Runbook</a></nav></header>
 <main class="text panel">
 {body}</main>
 </body>
@@ -42,8 +45,28 @@ _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES
 
 
 def runbook_routes() -> list[web.RouteDef]:
-    """Return the route of each page."""
-    return [_route(name) for name in MANUAL_PAGES]
+    """Return the route of each page, and that of the archive with all of them."""
+    return [*map(_route, MANUAL_PAGES), web.get("/page/manual.tar", _send_archive)]
+
+
+async def _send_archive(_: web.Request) -> web.Response:
+    return web.Response(body=await asyncio.to_thread(manual_archive), content_type="application/x-tar")
+
+
+@cache
+def manual_archive() -> bytes:
+    """Return all pages with their style sheet, for another web server. They link only to each other."""
+    static = static_files("raft_exporter.web")
+    files = {name: static[f"/page/{name}"].content for name in ("page.css", "icon.svg")}
+    for name, served_as in _SERVED_AS.items():
+        files[served_as] = runbook_page(manual_text(name), is_served=False).encode()
+    archive = io.BytesIO()
+    with tarfile.open(fileobj=archive, mode="w") as tar:
+        for name, content in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mtime = len(content), int(time.time())
+            tar.addfile(entry, io.BytesIO(content))
+    return archive.getvalue()
 
 
 def _route(name: str) -> web.RouteDef:
@@ -57,8 +80,11 @@ def _route(name: str) -> web.RouteDef:
     return web.get(f"/page/{_SERVED_AS[name]}", runbook)
 
 
-def runbook_page(markdown: str) -> str:
-    """Return a page as HTML, without its pictures. Its headings have the same anchors as on GitHub."""
+def runbook_page(markdown: str, *, is_served: bool = True) -> str:
+    """Return a page as HTML, without its pictures. Its headings have the same anchors as on GitHub.
+
+    Only a page that ``is_served`` by a sidecar links to the status page.
+    """
     from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to import, and rarely needed
 
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
@@ -76,7 +102,10 @@ def runbook_page(markdown: str) -> str:
         for link in (each for each in token.children or () if each.type == "link_open"):
             _redirect(link)
     title = html.escape(headings[0][1]) if headings else "Runbook"
-    return _PAGE.format(title=title, body=parser.renderer.render(tokens, parser.options, {}))
+    body = parser.renderer.render(tokens, parser.options, {})
+    return _PAGE.format(
+        title=title, body=body, status_link='<a href="../">Status page</a>' if is_served else ""
+    )
 
 
 def _adapt(token: Token) -> None:

@@ -212,7 +212,7 @@ def test_in_a_pod_it_prints_the_command(doctor, monkeypatch):
     monkeypatch.setattr("raft_exporter.cli.doctor.pod_namespace", lambda: "prod")
     hint, command = doctor("secret")[-4:-2]
     assert "--previous" in hint
-    assert command.startswith(f"  kubectl logs {socket.gethostname()} --namespace prod --container vault ")
+    assert command.startswith(f"  kubectl logs {socket.gethostname()} --namespace prod | kubectl exec ")
     assert command.endswith("-- raft-exporter doctor --log-file -")
 
 

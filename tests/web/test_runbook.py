@@ -1,10 +1,16 @@
 """The runbook that the sidecar serves."""
 
+import html
+import io
 import re
+import tarfile
+from urllib.parse import unquote
+
+import pytest
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
-from raft_exporter.web.runbook import runbook_page
+from raft_exporter.web.runbook import manual_archive, runbook_page
 
 
 def test_each_alert_has_its_anchor():
@@ -51,3 +57,17 @@ def test_html_in_the_text_stays_text():
 def test_the_anchor_of_a_section_that_has_moved_leads_to_its_new_place():
     page = runbook_page(manual_text(RUNBOOK_PAGE))
     assert '<h4 id="load-the-rules"><a href="alerting.html#load-the-rules">' in page
+
+
+@pytest.mark.slow
+def test_the_published_runbook_has_no_dead_link():
+    with tarfile.open(fileobj=io.BytesIO(manual_archive())) as tar:
+        files = {each.name: tar.extractfile(each).read().decode() for each in tar}
+    anchors = {name: {"", *re.findall(r' id="([^"]+)"', text)} for name, text in files.items()}
+    links = [
+        (target or name, html.unescape(unquote(anchor)))
+        for name, text in files.items()
+        for target, anchor in re.findall(r' (?:href|src)="(?!https?:)([^"#]*)#?([^"]*)"', text)
+    ]
+    assert ("operations.html", "recover-a-lost-quorum") in links
+    assert [(name, anchor) for name, anchor in links if anchor not in anchors.get(name, ())] == []

@@ -16,6 +16,7 @@ from raft_exporter.cluster.addresses import host_of
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.status import UNKNOWN
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
+from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.storage import database
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
@@ -41,6 +42,8 @@ class ClusterContext(NamedTuple):
     data_dir: str = ""
     own_names: frozenset[str] = frozenset()
     """The names by which a step can mean the host on which ``doctor`` runs."""
+    namespace: str = ""
+    """The Kubernetes namespace, if ``doctor`` runs in the server's pod."""
     elsewhere: OtherSidecar | None = None
     """Only if the sidecar can't judge the cluster, and another one can."""
 
@@ -52,7 +55,7 @@ class ClusterContext(NamedTuple):
 
 def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterContext:
     """Return what the sidecar answers. ``is_beside_server``: its server runs on the host of this command."""
-    context = ClusterContext(health_of(client))
+    context = ClusterContext(health_of(client), namespace=pod_namespace() if is_beside_server else "")
     with suppress(ClientError):
         view = client.cluster()
         address = next((each.address for each in view.members if each.own), "")

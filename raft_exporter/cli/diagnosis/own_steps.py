@@ -52,6 +52,8 @@ def reworded(text: str, *, own: Set[str], others: Set[str], about: str = "") -> 
         more = f"{run} {listed(rest)}{step['more'] or ''}" if rest else run * bool(step["more"])
         return f"{step['r']}ead the output below{more}"
 
+    in_own_pod = rf"kubectl exec (?:{'|'.join(map(re.escape, own))}) [^.]* -- raft-exporter doctor"
+    text = re.sub(rf" Run: {in_own_pod}$|^Run {in_own_pod} first\. ", "", text)
     text = re.sub(
         rf"(?P<r>[Rr])un (?P<command>{_DOCTOR}) (?P<place>{place})(?P<more> and on)?", instead, text
     )

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import socket
 from collections.abc import Iterator, Sequence
 from typing import Final
 
 from rich.console import RenderableType
 from rich.styled import Styled
 
+from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.own_steps import without_self_references
 from raft_exporter.cli.diagnosis.service import ServerProcess
@@ -49,11 +51,15 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         yield Paragraph(f"{word} {duration(max(now - event.at, 0))} ago: {event.text}")
     peers = {peer for _, peer in present} or {each.peer for each in past}
     others = (each for each in context.members if not each.own)
-    if hosts := [each.name for each in others if each.id in peers or each.judged_state in DOWN]:
+    affected = [each for each in others if each.id in peers or each.judged_state in DOWN]
+    if context.namespace:
+        yield from pod.describe_commands(affected, context.namespace)
+        yield from pod.new_pod(socket.gethostname(), context.namespace, now)
+    elif hosts := [each.name for each in affected]:
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
 
 
-def _problems(health: HealthView, context: ClusterContext) -> Iterator[Paragraph]:
+def _problems(health: HealthView, context: ClusterContext) -> Iterator[RenderableType]:
     if context.own_names:
         others = {each.name for each in context.members if not each.own}
         health = without_self_references(health, context.own_names - others, others)

@@ -158,7 +158,7 @@ class _Vault(ServerSystem):
         if _object(status).get("initialized") is False:
             raise SetupError(
                 f"{self.title} at {api.url} has no data, and has not joined a cluster: run {self.program} "
-                "operator raft join with the active server's address, and then run setup again. If joining "
+                "operator raft join with the leader's URL, and then run setup again. If joining "
                 "fails, read the server log. Do not initialize it if the cluster exists: that starts a "
                 "second one"
             )

@@ -13,7 +13,7 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
 
-_NETWORK_OR_POWER: Final = Cause(
+NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
     "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, "
     f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
@@ -49,7 +49,7 @@ def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> P
     return Problem(
         check=QUORUM_LOST,
         since=since,
-        cause=_NETWORK_OR_POWER,
+        cause=NETWORK_OR_POWER,
         members=lost,
         missing=who_is_lost(state, sidecar),
         detail=here or enough_of(len(lost), needed=majority(voters) - (voters - len(lost))),

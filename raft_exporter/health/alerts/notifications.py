@@ -15,6 +15,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
 from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is_lost
+from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
@@ -152,6 +153,8 @@ def worded(
         why, first = _why_unverified(problem, state, silent)
         detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
         step = f"{first} whether the problem persists. If it does: {step}"
+    if sidecar.namespace:
+        step = with_pod_command(step, present, state, sidecar)
     may_lead = present.cause is not None and present.cause.name == MAY_LEAD.name
     return replace(
         problem,

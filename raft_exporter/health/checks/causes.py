@@ -85,6 +85,12 @@ BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row i
 NOT_JOINED: Final = BY_SIGN[Sign.NOT_JOINED]
 REMOVED: Final = BY_SIGN[Sign.REMOVED]
 UNRESOLVED: Final = BY_SIGN[Sign.UNRESOLVED]
+NO_POD: Final = Cause(
+    "no_pod",
+    "Find out why Kubernetes does not run {member}. If {they} {is} running, check the DNS record.",
+    "{member} {is} probably not running.",
+)
+"""In Kubernetes, a name resolves only while its pod runs. So the DNS works if the other names resolve."""
 OF_API_CERTIFICATE: Final = {
     sign: Cause(
         f"api_{sign}",
@@ -162,7 +168,7 @@ NOT_FOLLOWING: Final = Cause(
 CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
 """The results of :func:`why_behind`."""
 
-OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values())
+OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values(), NO_POD)
 """The results of :func:`observed`."""
 
 OFFLINE: Final = (
@@ -191,11 +197,17 @@ def observed(seen: CheckInput, peer: str) -> Cause | None:
     sign = next((sign for sign in BY_SIGN if (peer, sign) in seen.signs), None)
     if sign is None:
         return None
+    if sign is Sign.UNRESOLVED and seen.sidecar.namespace and _other_names_resolve(seen):
+        return NO_POD
     member = seen.state.members.get(peer)
     is_at_raft_port = member is not None and member.probe_sign is sign
     if seen.sidecar.profile.raft_uses_api_certificate or is_at_raft_port:
         return BY_SIGN[sign]
     return OF_API_CERTIFICATE.get(sign, BY_SIGN[sign])
+
+
+def _other_names_resolve(seen: CheckInput) -> bool:
+    return any((peer, Sign.UNRESOLVED) not in seen.signs for peer in seen.state.members)
 
 
 def details(seen: CheckInput, peers: Collection[str]) -> str:
@@ -224,7 +236,7 @@ def why_offline(seen: CheckInput, peer: str) -> Cause | None:
         stranger = state.identities.strangers.get(peer)
         return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
     cause = observed(seen, peer) or _by_probe(seen, peer)
-    may_be_gone = cause in {None, REFUSED, STOPPED_AFTER_STALL, HOST_SILENT, UNRESOLVED}
+    may_be_gone = cause in {None, REFUSED, STOPPED_AFTER_STALL, HOST_SILENT, UNRESOLVED, NO_POD}
     return REPLACED if may_be_gone and _is_replaced(seen, peer) else cause
 
 

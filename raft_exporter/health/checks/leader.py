@@ -72,8 +72,9 @@ RECURRING: Final = Cause(
     blocks_writes=False,  # the verdict decides that at each moment
     effect="Writes fail or hang much of the time.",
 )
-PREVENT_ELECTIONS: Final = tuple(
-    cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP
+PREVENT_ELECTIONS: Final = (
+    *(cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP),
+    causes.NO_POD,
 )
 
 

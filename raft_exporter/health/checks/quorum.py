@@ -74,7 +74,7 @@ _INSTEAD: Final = {
 }
 """A cluster without a quorum has no leader, and can't add or remove members."""
 _MAY_BE_GONE: Final = {
-    *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.PROXY),
+    *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
 }
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
@@ -89,6 +89,7 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
     causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
+    causes.NO_POD: "Find out why Kubernetes does not run {member}.",
     causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
 }
 _UNTIL: Final = {

@@ -20,6 +20,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """The server's container in the official Helm chart."""
     has_seal: bool = False
     """A server is sealed when it starts, and the leader serves clients only after it has become active."""
+    needs_keys: bool = False
+    """A sealed server waits for the unseal keys."""
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
@@ -66,8 +68,15 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     id_file: str = ""
     """The file with the id of a server, if its API names servers by their addresses without a token."""
     non_voter_setting: str = "the setting that lets it join without a vote"
+    instead: Mapping[str, str] = {}
+    """Parts of the steps that do not work where the server runs, each with the words that replace it."""
     released_steps: Mapping[str, str] = {}
     """The name by which the alert rules of version 0.2.0 know a cause on this system, if it differs."""
+
+    @property
+    def unseal_command(self) -> str:
+        """The command that takes an unseal key. Empty if the server needs none, or if that is unknown."""
+        return f"{self.command.partition(' ')[0]} operator unseal" if self.needs_keys else ""
 
 
 GO_SERVICE: Final = Profile()

@@ -60,6 +60,8 @@ class SidecarStatus(Struct, frozen=True):
     """Whether the server unseals itself when it starts. None if that is unknown."""
     host: str = ""
     """The name of this host."""
+    namespace: str = ""
+    """The Kubernetes namespace of this sidecar. Empty outside of a pod."""
     instance: str = ""
     """The name by which ``--system`` selects this sidecar, if it is an instance of the template unit."""
     introduction: PresumedMember = PresumedMember()

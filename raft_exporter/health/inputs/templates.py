@@ -83,6 +83,8 @@ class TemplateContext(Struct, frozen=True):
         return self._filled(template, self.located or self.names)
 
     def _filled(self, template: str, first: Sequence[str]) -> str:
+        for usual, replacement in self.profile.instead.items():
+            template = template.replace(usual, replacement)
         if self.server.id == self.server.address and self.profile.remove_address:
             template = template.replace("{remove_peer}", "{remove_address}")
         for key, words in asdict(self.profile).items():

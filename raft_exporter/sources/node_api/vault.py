@@ -86,14 +86,15 @@ from raft_exporter.sources.node_api.vault_answers import (
     Servers,
     StateEntries,
     Terms,
+    ask_any_health,
     ask_autopilot,
-    ask_health,
     ask_leader,
     ask_metrics,
     ask_moved,
     ask_seal_status,
     member_logs,
     servers_in,
+    with_raft,
 )
 from raft_exporter.sources.node_api.vault_forwarding import FailedForwarding, ForwardedRead
 from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
@@ -314,7 +315,10 @@ class VaultAdapter(Adapter):
     async def _begin(self, api: Api) -> Health:
         """Request the health, and decide the pace of the other requests."""
         try:
-            health = await ask_health(api)
+            health = await ask_any_health(api)
+            # The steps for a sealed server need its program too: vault or bao.
+            self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
+            with_raft(health)
         except NodeError as error:
             self._entries = StateEntries()  # the node can have restarted before its next answer
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
@@ -330,7 +334,6 @@ class VaultAdapter(Adapter):
                 await self._update_seal(api, is_active=False)
             raise
         self._failed_turns = 0
-        self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
         failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
         own = health.ha_state, self._active, failures, self._is_settled
         is_well = self.situation.is_well and self._is_settled

@@ -49,8 +49,8 @@ A former leader whose disk is full answers heartbeats, but sends no reports.
 _NO_UPGRADE: Final = {"", "idle", "disabled"}
 
 NOT_JOINED: Final = (
-    "the server has no data, and has not joined its cluster: join it with 'operator raft join', and do not "
-    "initialize it if the cluster exists"
+    "the node is not initialized, and has not joined its cluster: join it with 'operator raft join', and do "
+    "not initialize it if the cluster exists"
 )
 NO_ACTIVE: Final = "no_active_node"
 
@@ -259,15 +259,21 @@ class Metrics(Struct, frozen=True):
 
 
 async def ask_health(api: Api) -> Health:
-    """Request the health. NodeError if the node is not initialized, removed from the cluster or sealed.
+    """Request the health. NodeError if the node is not initialized, removed from the cluster or sealed."""
+    return with_raft(await ask_any_health(api))
 
-    Only the body shows that. There are many status codes, some of them only in Vault.
-    """
+
+async def ask_any_health(api: Api) -> Health:
+    """Request the health in any state. There are many status codes, so only the body shows that state."""
     answer = await api.get(HEALTH)
     if answer.content_type != "application/json":
         reason = "content_type" if answer.status == 200 else "status"
         raise NodeError(reason, f"{HEALTH}: expected JSON, got another type with status {answer.status}")
-    health = decode(HEALTH, answer, _HEALTH)
+    return decode(HEALTH, answer, _HEALTH)
+
+
+def with_raft(health: Health) -> Health:
+    """Return the health of a server whose Raft runs. Otherwise, raise a NodeError with the reason."""
     if not health.initialized:
         raise NodeError("not_initialized", NOT_JOINED)
     if health.removed_from_cluster:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterator
 from typing import Final
 
@@ -9,6 +10,7 @@ from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
 from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
+from raft_exporter.health.alerts.pod_command import BEFORE_COMMAND
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
@@ -45,6 +47,20 @@ class Paragraph:
             yield Text.assemble(_INDENT if number or self._indented else "", line)
 
 
+class ShellCommand:
+    """An indented command that can be pasted. If it needs several lines, they end with a backslash."""
+
+    def __init__(self, command: str) -> None:
+        self._command = command
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        """Render with the width of the console. In a pipe, the command stays one line."""
+        command = plain(self._command, options.encoding)
+        width = len(command) if options.no_wrap else max(options.max_width - len(_INDENT) - 2, 1)
+        lines = textwrap.wrap(command, width, break_long_words=False, break_on_hyphens=False)
+        yield Text(_INDENT + f" \\\n{_INDENT}".join(lines))
+
+
 class EffectLine:
     """The effect with its symbol and its colour. A sidecar before version 0.6.0 reports none."""
 
@@ -65,7 +81,7 @@ class EffectLine:
             )
 
 
-def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph]:
+def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | ShellCommand]:
     """Yield each incident, and below it the first step. Only an outage is red.
 
     Each one begins with its stage. If the caller has shown a ``verdict``, such as "critical", the incidents
@@ -75,7 +91,10 @@ def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph]:
     for each in problem_texts(health):
         stage, style = ("waiting", "") if each.waits else (each.stage, styles[each.stage])
         yield Paragraph(each.text if each.stage == verdict else f"{stage}: {each.text}", style)
-        if each.step:
-            yield Paragraph(each.step, indented=True)
+        step, _, command = each.step.partition(BEFORE_COMMAND)
+        if step:
+            yield Paragraph(f"{step} Run:" if command else step, indented=True)
+        if command:
+            yield ShellCommand(command)
         if each.related:
             yield Paragraph(each.related, "dim", indented=True)

@@ -156,7 +156,7 @@ def test_new_sidecars_that_can_not_see_the_main_loop_do_not_resolve_a_stalled_le
     sidecars.run(5).evidence["n1"] = [TelemetryHeard(0.0)]
     assert sidecars.run(10).answers() == {("n1", False, "leader_stalled n1")}
     for node in restarted:
-        writes = False if node == "n1" else None  # only the sidecars that saw the stall know that it goes on
+        writes = None if node == "n3" else False  # only a sidecar that saw the stall knows that it goes on
         assert sidecars.restart(node).run(12).answers() == {("n1", writes, "leader_stalled n1")}
     sidecars.evidence["n1"] = [MainLoopWorked(0.0), TelemetryHeard(0.0)]
     assert sidecars.run(8).statuses() == {"ok"}

@@ -1,0 +1,57 @@
+"""What ``doctor`` says in a Kubernetes pod, where it can read neither the journal nor the server's log."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Iterable, Iterator
+from pathlib import Path
+from typing import Final
+
+from rich.console import RenderableType
+
+from raft_exporter.health.alerts.pod_command import DESCRIBE, pod_name
+from raft_exporter.views.changes import HOUR
+from raft_exporter.views.cluster_view import MemberView
+from raft_exporter.views.terminal.problems import ShellCommand
+from raft_exporter.views.times import duration
+
+_WRITTEN_FOR_THE_POD: Final = Path("/etc/hostname")
+"""The runtime writes this file when it creates the pod. A restart of a container does not change it."""
+
+
+def log_command(pod: str, namespace: str) -> list[RenderableType]:
+    """Return how to pass the server's log to ``doctor``. kubectl takes the first container, the server."""
+    place = shlex.join([pod, "--namespace", namespace])
+    return [
+        "To see the server log, run this. If the server has restarted, add --previous to the first command:",
+        ShellCommand(
+            f"kubectl logs {place} "
+            f"| kubectl exec -i {place} --container raft-exporter -- raft-exporter doctor --log-file -"
+        ),
+    ]
+
+
+def new_pod(pod: str, namespace: str, now: float, file: Path = _WRITTEN_FOR_THE_POD) -> list[RenderableType]:
+    """Return a note if the pod is new. Its sidecar then knows nothing about the time before.
+
+    Kubernetes keeps the events of the last pod for an hour, by default.
+    """
+    try:
+        age = now - file.stat().st_mtime
+    except OSError:
+        return []
+    if not 0 <= age < HOUR:
+        return []
+    selection = ["--namespace", namespace, "--field-selector", f"involvedObject.name={pod}"]
+    return [
+        f"This pod is new: it was created {duration(age)} ago. To see why the last one ended, run:",
+        ShellCommand(f"kubectl get events {shlex.join(selection)}"),
+    ]
+
+
+def describe_commands(members: Iterable[MemberView], namespace: str) -> Iterator[RenderableType]:
+    """Yield how to see what has happened to other members. Their pods may not be running."""
+    for member in members:
+        pod = pod_name("", member.address) or member.name
+        yield f"To see what happened to {member.name}, run:"
+        yield ShellCommand(DESCRIBE.format(pod=shlex.quote(pod), namespace=shlex.quote(namespace)))

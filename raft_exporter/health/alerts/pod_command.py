@@ -1,0 +1,88 @@
+"""The one ``kubectl`` command at the end of a first step, if the servers run in pods.
+
+``config/profiles.yml`` has the words for pods. This module chooses the command that shows the cause, or that
+does what the step says. It needs no access to the Kubernetes API: the sidecar knows its own namespace, and
+each member's host name is the name of its pod.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from raft_exporter.cluster.addresses import host_of, ip_of
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
+from raft_exporter.health.checks import causes
+from raft_exporter.health.checks.leader import LEADER_STALLED
+from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.problems.problem import Phase, Problem
+
+BEFORE_COMMAND: Final = " Run: "
+DESCRIBE: Final = "kubectl describe pod {pod} -n {namespace}"
+DOCTOR: Final = "kubectl exec {pod} -n {namespace} -c raft-exporter -- raft-exporter doctor"
+_LOGS: Final = "kubectl logs {pod} -n {namespace} --tail=30"
+"""Without a container, kubectl takes the first one, which is the server."""
+_UNSEAL: Final = "kubectl exec -it {pod} -n {namespace} -- {unseal}"
+_DELETE: Final = "kubectl delete pod {pod} -n {namespace} --now"
+"""It has no ``--force``, with which the old process could keep running beside the new one."""
+
+_POD_MAY_BE_GONE: Final = {
+    cause.name
+    for cause in (
+        *(causes.HOST_SILENT, causes.NO_POD, causes.UNRESOLVED, causes.REPLACED),
+        *(causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
+    )
+}
+"""With these causes, ``kubectl exec`` and ``kubectl logs`` can fail. The pod's events show more."""
+_SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.name}
+
+_NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+"""A valid name of a pod or a namespace. It needs no quotes in a shell."""
+_STEP_LENGTH: Final = 336
+"""Characters that always fit into the two labels of a step, even if the break between them wastes a name."""
+
+
+def with_pod_command(step: str, problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> str:
+    """Return a first step that ends with its command. Outside of a pod, return it unchanged.
+
+    The end of a very long step is cut off. Such a step begins with the command instead.
+    """
+    pod = _pod_of(problem, state, sidecar)
+    if problem.check is TEST_ALERT or not (_NAME.fullmatch(pod) and _NAME.fullmatch(sidecar.namespace)):
+        return step
+    template = _template(problem, sidecar)
+    command = template.format(pod=pod, namespace=sidecar.namespace, unseal=sidecar.profile.unseal_command)
+    at_end = f"{step}{BEFORE_COMMAND}{command}"
+    return at_end if len(at_end) <= _STEP_LENGTH else f"Run {command} first. {step}"
+
+
+def _template(problem: Problem, sidecar: SidecarStatus) -> str:
+    cause = problem.cause.name if problem.cause else ""
+    if problem.check is LEADER_STALLED and problem.phase is Phase.FIRING:
+        return _DELETE
+    if cause == causes.SEALED.name:
+        return _UNSEAL if sidecar.profile.unseal_command else _LOGS
+    if cause in _SERVER_EXITS:
+        return _LOGS
+    if cause in _POD_MAY_BE_GONE or (problem.check.about_voters and not cause):
+        return DESCRIBE
+    return DOCTOR
+
+
+def _pod_of(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> str:
+    """Return the pod of the first member that a problem is about, or else that of this sidecar."""
+    peers = [peer for peer in problem.members if peer and peer != state.node.id]
+    if not peers:
+        return sidecar.host
+    peer = min(peers, key=state.name_of)
+    member = state.members.get(peer)
+    if member is None:
+        return state.name_of(peer)
+    return pod_name(member.host_name, member.server.address) or state.name_of(peer)
+
+
+def pod_name(host_name: str, address: str) -> str:
+    """Return a member's pod: its host name, or the first label of a DNS name such as db-0.db-internal."""
+    return host_name or ("" if ip_of(address) else host_of(address).partition(".")[0])
