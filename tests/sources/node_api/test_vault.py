@@ -813,3 +813,14 @@ async def test_the_active_node_has_the_term_of_its_autopilot_without_telemetry()
     assert (await turn(active(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term == 9
     assert (await turn(active(autopilot=terms(n1=9, n2=9)))).status.term == 9, "the gauge is older"
     assert (await turn(standby(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term is None
+
+
+async def test_the_product_of_a_sealed_server_is_known_so_that_its_steps_name_its_program():
+    adapter = VaultAdapter()
+    await failure(turn(standby(health=health(503, sealed=True)), adapter), "sealed", "sealed")
+    assert adapter.product.name == "openbao"
+
+
+@pytest.mark.parametrize(("node", "is_standby"), [(standby, True), (active, False)])
+async def test_the_status_says_whether_the_server_is_a_standby(node, is_standby):
+    assert (await turn(node())).status.standby is is_standby
