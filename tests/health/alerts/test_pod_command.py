@@ -39,7 +39,9 @@ class Pods(Sidecars):
             story.sidecar = in_pod(f"vault-{number}", **options)
 
     def page(self, seconds=24):
-        (page,) = (each for each in self.run(seconds)["n2"].verdict().problems if each.notifies and each.pages)
+        (page,) = (
+            each for each in self.run(seconds)["n2"].verdict().problems if each.notifies and each.pages
+        )
         return page
 
 
