@@ -1,4 +1,4 @@
-"""Compares Raft addresses, without a name server."""
+"""Parses and compares Raft addresses, without DNS lookups."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _MAX_PORT: Final = 65_535
 
 
 def is_portless(address: str) -> bool:
-    """Return whether an address is known, and is not ``host:port``. On a message bus, it is only a name."""
+    """Return whether an address is neither empty nor ``host:port``, like a node's name on a message bus."""
     match = _HOST_AND_PORT.fullmatch(address)
     return bool(address) and (match is None or int(match["port"]) > _MAX_PORT)
 
@@ -36,13 +36,17 @@ def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
 
 
 def at_loopback(servers: Iterable[Server]) -> set[str]:
-    """Return the ids of the servers that only their own host reaches, while others have a real address."""
+    """Return the ids of the servers with a loopback address, unless all servers have one."""
     local = {server.id: is_loopback(server.address) for server in servers if server.address}
     return set() if all(local.values()) else {peer for peer, is_local in local.items() if is_local}
 
 
 def differ(address: str, other: str) -> bool:
-    """Return whether two addresses are different ones. A name can stand for any IP address."""
+    """Return whether two addresses are certainly different.
+
+    A host name can resolve to any IP address, so a name and an IP address with the same port do not differ.
+    Neither does an empty address, or a first ``address`` such as 0.0.0.0 with the same port.
+    """
     ip, other_ip = ip_of(address), ip_of(other)
     if not address or not other:
         return False
@@ -54,6 +58,6 @@ def differ(address: str, other: str) -> bool:
 
 
 def is_loopback(address: str) -> bool:
-    """Return whether only its own host can reach an address with a port."""
+    """Return whether the host in ``host:port`` is localhost or a loopback IP address."""
     ip = ip_of(address)
     return host_of(address) == "localhost" if ip is None else ip.is_loopback

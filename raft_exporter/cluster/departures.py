@@ -15,17 +15,21 @@ from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.quorum import majority
 
 _NEWER: Final = 2.0
-"""Seconds by which another node must have had a leader for longer. Polls and reports are that inexact."""
+"""Seconds by which another node must have lost its leader later than this node, to have newer knowledge.
+
+A smaller difference proves nothing, because polls and reports are that inexact.
+"""
 
 
 class OwnKnowledge(NamedTuple):
     """The voters as this sidecar knows them, and how recent that knowledge is."""
 
     voters: Set[str]
-    """They include those that have departed according to earlier reports."""
+    """The ids of the voters, including those in ``departed``."""
     departed: Set[str]
+    """The ids of the voters that have left according to earlier reports."""
     log_index: int | None
-    """The last entry of the node's log, if the node reads its configuration from that log."""
+    """The node's last log index. None if it is unknown, or if the configuration is not read from that log."""
     leaderless_for: float | None
     """The seconds since the node last had a leader. None if that is unknown."""
 
@@ -40,7 +44,9 @@ def departed_voters(own: OwnKnowledge, reports: Iterable[Report]) -> set[str]:
 
 
 def _lacking_in(report: Report, own: OwnKnowledge) -> Set[str]:
-    """Compare the logs if both are known, and otherwise the times at which both nodes last had a leader.
+    """Return this sidecar's voters that have left according to a report, if that report knows better.
+
+    The longer log has the newer configuration. If a log is unknown, the node that had a leader last has it.
 
     A server that restarts without a leader can't check any token, so its sidecar often lacks the log and
     the configuration. That sidecar still has its stored roster, with the seats that have become vacant.

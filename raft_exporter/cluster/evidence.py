@@ -1,8 +1,12 @@
 """Evidence: everything that a source can report about the node, its cluster and its members.
 
-``age`` is how old the evidence was, in seconds, when the source reported it. With ages instead of times,
-clocks need not agree. ``forgeable`` evidence arrived over UDP or loopback TCP, so any local process can
-have sent it.
+The modules in ``sources`` create these records, and ``ClusterState.take`` consumes them. "The node" is the
+Raft process beside this sidecar. Two fields occur in many records:
+
+- ``age`` is how old the evidence was, in seconds, when the source reported it. With ages instead of times,
+  clocks need not agree.
+- ``forgeable`` means that the evidence arrived over UDP or loopback TCP, so any local process can have sent
+  it.
 """
 
 from __future__ import annotations
@@ -16,7 +20,11 @@ _DAY: Final = 86_400.0
 
 
 def expires_soon(left: float, lifetime: float | None) -> bool:
-    """Return whether a certificate should have been renewed. Programs renew short-lived ones, and late."""
+    """Return whether a certificate with ``left`` seconds of validity should already have been renewed.
+
+    The usual limit is 14 days. If the total ``lifetime`` is below 60 days, the limit is a twentieth of it,
+    because programs renew such certificates automatically, and shortly before they expire.
+    """
     return left < (14 * _DAY if lifetime is None or lifetime >= 60 * _DAY else lifetime / 20)
 
 
@@ -62,26 +70,31 @@ class Outcome(StrEnum):
 
 
 class Sign(StrEnum):
-    """An observation that shows why a member fails. It has no text, so it can't carry a secret."""
+    """An observation that shows why a member fails, such as a failed DNS lookup.
+
+    Sidecars exchange signs in their reports. A sign has no free text, so it can't carry a secret.
+    ``health/inputs/signs.py`` has the texts for the signs that prove a cause.
+    """
 
     UNRESOLVED = "unresolved"
-    """The host name in its address does not resolve."""
+    """The host name in the member's address does not resolve."""
     EXPIRED = "expired"
-    """Its certificate has expired."""
+    """The member's certificate has expired."""
     CERTIFICATE_LACKS_NAME = "certificate_lacks_name"
     OTHER_CA = "other_ca"
     NO_NEW_CONNECTIONS = "no_new_connections"
     REMOVED = "removed"
-    """It regards itself as removed from the cluster."""
+    """The member's server regards itself as removed from the cluster."""
     NOT_JOINED = "not_joined"
-    """It runs, but has no data: it was never initialized, and has not joined a cluster."""
+    """The member's server runs, but has no data: it was never initialized, and has not joined a cluster."""
     REPLACED = "replaced"
-    """A voter has joined since it failed."""
+    """A new voter has joined since the member failed, and may be its replacement."""
     NEEDS_SNAPSHOT = "needs_snapshot"
+    """The member is returning or joining, and can catch up only through a snapshot from the leader."""
     REQUESTS_FAIL = "requests_fail"
-    """It follows a leader, but the requests of its clients do not get there."""
+    """The member follows a leader, but its clients' requests do not reach that leader."""
     DISK_WAS_FULL = "disk_was_full"
-    """Its disk has space again, but it has neither stored an entry nor restarted since then."""
+    """The member's disk has space again, but its server has neither stored an entry nor restarted since."""
 
 
 class ObservationKind(StrEnum):
@@ -101,6 +114,7 @@ class WriteResult(StrEnum):
 
     WORKED = "worked"
     FAILED = "failed"
+    # The probe proves nothing about writes, for example because the server rejects the token.
     CANT_TELL = "cant_tell"
 
 
@@ -125,15 +139,16 @@ class NodeIdentity(Struct, frozen=True, tag=True):
 
 
 class NodeStatus(Struct, frozen=True, tag=True):
-    """The status that the node reports. A field is None if the source does not contain it.
+    """The Raft status that the node reports about itself. A field is None if the source does not contain it.
 
-    ``leader_id`` is empty if the node has no leader. ``last_contact`` is the number of seconds since the last
-    contact with the leader, None on the leader. ``heartbeats`` means that the same source reports heartbeats:
-    while it is up, missing heartbeats count. Otherwise, :class:`TelemetryHeard` decides.
-    ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
-    ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have to
-    become active, and that can fail.
-    ``applying_for`` is the number of seconds for which the state machine has been in one call.
+    - ``leader_id`` is empty if the node has no leader, and None if the source does not name leaders.
+    - ``last_contact`` is the number of seconds since the last contact with the leader, None on the leader.
+    - ``heartbeats``: the source of this status also reports heartbeats. While that source is up, missing
+      heartbeats count against a member. Otherwise, they count only while :class:`TelemetryHeard` arrives.
+    - ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
+    - ``applying_for`` is the number of seconds for which the state machine has been in one call.
+    - ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have
+      to become active, and that can fail.
     """
 
     role: Role
@@ -164,11 +179,12 @@ class NodeStatus(Struct, frozen=True, tag=True):
 
 
 class StatusLost(Struct, frozen=True, tag=True):
-    """The source of the node's status disconnected.
+    """The source of the node's status has disconnected, or has stopped answering.
 
-    ``sealed``: the node runs, but waits to be unsealed. ``refused``: the port of its API is closed.
-    ``main_loop``: this source has also reported the main loop. ``observer``: the source is the observer,
-    whose connection ends with the process.
+    - ``sealed``: the node runs, but waits to be unsealed.
+    - ``refused``: the port of the node's API is closed.
+    - ``main_loop``: the lost source also reported when the main loop worked.
+    - ``observer``: the source is the Go observer, whose connection ends with the node's process.
     """
 
     sealed: bool = False
@@ -178,41 +194,47 @@ class StatusLost(Struct, frozen=True, tag=True):
 
 
 class ServerOpinion(Struct, frozen=True, tag=True):
-    """What the server knows besides Raft. It never overrules what the sidecar sees itself."""
+    """What the node's server reports besides its Raft status, such as its gossip and its autopilot's view.
+
+    The health checks read this record. It never changes a member's detected state.
+    """
 
     cluster_id: str = ""
     address: str = ""
-    """The Raft address that it advertises, which the Raft configuration may not have."""
+    """The Raft address that the server advertises. The Raft configuration can have a different one."""
     expected_voters: int | None = None
-    """Its ``bootstrap_expect``."""
+    """The server's setting ``bootstrap_expect``. None if it is unknown or not set."""
     has_no_members: bool = False
-    """Its Raft configuration is empty: it has never been in a cluster."""
+    """The server's Raft configuration is empty: it has never been in a cluster."""
     future_voters: tuple[str, ...] = ()
-    """The ids of the servers that are meant to vote."""
+    """The ids of the servers that are meant to vote, even if they have not been promoted yet."""
     failed_in_gossip: tuple[str, ...] = ()
-    """The ids of the servers that its gossip does not reach."""
+    """The ids of the servers that this server's gossip marks as failed."""
     bootstrapped: tuple[str, ...] = ()
-    """The names of the servers in its gossip that have started a cluster of their own."""
+    """The names of the servers in this server's gossip that have started a cluster of their own."""
     version: str = ""
     autopilot: tuple[tuple[str, bool], ...] = ()
-    """Whether its autopilot regards each server as healthy, by id."""
+    """Pairs of a server id, and whether this server's autopilot regards that server as healthy."""
     unreached: tuple[str, ...] = ()
-    """The servers from which its autopilot gets no statistics. It can still regard them as healthy."""
+    """The ids of the servers from which the autopilot gets no statistics. It can still call them healthy."""
     name: str = ""
     moved: tuple[tuple[str, str], ...] = ()
-    """The id and the new address of each server that runs elsewhere than its Raft configuration says."""
+    """The id and the new address of each server that runs at a different address from the one in Raft."""
     snapshot_threshold: int | None = None
     trailing_logs: int | None = None
     seal_fails: bool = False
-    """Its last test of the seal for auto-unseal has failed. Only the active server tests it."""
+    """The server's last test of its auto-unseal seal has failed. Only the active server runs that test."""
     cannot_forward: bool = False
-    """It follows a leader in Raft, but can't forward the requests of its clients to it."""
+    """The server follows a leader in Raft, but can't forward its clients' requests to that leader."""
     requests_fail: bool = False
-    """It can't forward them, and has no redirect that leads to the leader either."""
+    """The server can't forward its clients' requests, and has no working redirect to the leader either."""
     absent_from_gossip: tuple[str, ...] = ()
-    """The ids of the servers that its gossip lacks. A token can hide them, so this only explains a fault."""
+    """The ids of the Raft members that are missing from this server's gossip.
+
+    A token without the permission can hide members too. So this only explains a fault, and proves none.
+    """
     rejects_token: bool = False
-    """It does not know the sidecar's token. Only sidecars of version 0.7.0 conclude anything from that."""
+    """The server rejects the sidecar's token. This is only passed on for sidecars of version 0.7.0."""
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -242,10 +264,10 @@ class LeaderChanged(Struct, frozen=True, tag=True):
 
 
 class HeartbeatsAnswered(Struct, frozen=True, tag=True):
-    """The number of heartbeats that ``peer`` answered since the last such evidence. The node is the leader.
+    """The node leads, and ``peer`` has answered ``count`` heartbeats since the last record of this kind.
 
-    ``age`` belongs to the last one. ``total`` is the sum of the round-trip times in seconds, and ``buckets``
-    their histogram with :data:`~raft_exporter.cluster.histogram.BOUNDS`.
+    ``age`` is that of the last answer. ``total`` is the sum of the round-trip times in seconds, and
+    ``buckets`` their histogram with :data:`~raft_exporter.cluster.histogram.BOUNDS`.
     """
 
     peer: str
@@ -271,14 +293,15 @@ class LeaderHeard(Struct, frozen=True, tag=True):
 
 
 class MainLoopWorked(Struct, frozen=True, tag=True):
-    """A counter of the node's telemetry grew that only the main loop of Raft moves.
+    """Proof that the node's main loop has worked: a telemetry counter grew that only the main loop moves.
 
-    Telemetry that arrives without such evidence (:class:`TelemetryHeard`) proves that the main loop hangs, if
-    there was such evidence before, and the node leads or hears from its leader.
+    Once such proof has arrived, telemetry that continues without it (:class:`TelemetryHeard`) shows that the
+    main loop hangs. That holds only while the node leads, or has contact with its leader.
 
-    ``within``: the counter grew at an unknown moment in so many seconds before that.
-    ``installs_snapshot``: the main loop does nothing else.
-    ``any_group``: it can be the main loop of another Raft group in the same process.
+    - ``within``: the exact time is unknown. The counter grew between ``age`` and ``age + within`` seconds
+      ago.
+    - ``installs_snapshot``: the main loop is installing a snapshot, and does nothing else meanwhile.
+    - ``any_group``: the counter can belong to another Raft group in the same process.
     """
 
     age: float = 0.0
@@ -289,9 +312,10 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
 
 
 class TelemetryHeard(Struct, frozen=True, tag=True):
-    """The node sent telemetry. It would have contained all heartbeats until then.
+    """The node has sent telemetry. So a heartbeat up to this moment would have been reported too.
 
-    An observer's ``main_loop`` comes as a field: ``rehearse`` of 0.1.0 refuses records of a new type.
+    The observer's proof of the main loop travels in the field ``main_loop``. It is not a record of its own,
+    because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
     """
 
     age: float = 0.0
@@ -299,11 +323,11 @@ class TelemetryHeard(Struct, frozen=True, tag=True):
 
 
 class MemberLog(Struct, frozen=True, tag=True):
-    """What the leader knows about the log of ``peer``, as the API of the node reports it.
+    """The last log index of ``peer``, as the leader's autopilot knows it.
 
-    ``age`` is how old the index is. If the member has stopped reporting to the leader, the leader keeps
+    ``age`` is how old the index is. If the member has stopped reporting to the leader, the autopilot keeps
     repeating its last index, or 0 if it never had one. ``repeated_for`` is then the number of seconds since
-    the leader learned it.
+    the leader learned that index.
     """
 
     peer: str
@@ -313,10 +337,11 @@ class MemberLog(Struct, frozen=True, tag=True):
 
 
 class RequestServed(Struct, frozen=True, tag=True):
-    """The result of a request to the leader that needs the whole server, not only Raft.
+    """Whether the node, while it leads, answers an API request that needs the whole server, not only Raft.
 
-    The leader is the node beside this sidecar. ``served`` is false if it failed or did not answer. Then,
-    ``waiting`` is the number of seconds since the first request that it did not serve.
+    For example, a server with a hung audit log serves no client, although its Raft works. ``served`` is false
+    if the request failed or has no answer. ``waiting`` is then the number of seconds since the first request
+    that was not served.
     """
 
     served: bool
@@ -338,12 +363,18 @@ class Timer(StrEnum):
 
     @property
     def unit(self) -> float:
-        """How many units of hashicorp/raft (milliseconds, or shares of time) are one of :class:`Timed`."""
+        """The divisor that converts a sample of hashicorp/raft to the unit of :class:`Timed`.
+
+        It is 1000 for durations (milliseconds to seconds), and 1 for shares of time.
+        """
         return 1000.0 if self in {Timer.COMMIT, Timer.STORE_LOGS} else 1.0
 
 
 class Timed(Struct, frozen=True, tag=True):
-    """The new samples of a timer. ``total`` is their sum: seconds, or for a thread shares of time."""
+    """``count`` new samples of a timer.
+
+    ``total`` is their sum, in seconds or, for a thread, shares of time.
+    """
 
     timer: Timer
     count: int
@@ -351,17 +382,25 @@ class Timed(Struct, frozen=True, tag=True):
 
 
 class ProbeResult(Struct, frozen=True, tag=True):
-    """The result of one probe of ``peer``.
+    """The result of one probe of ``peer``'s Raft port, or of one request to its sidecar.
 
-    ``round_trip`` is the time to the answer. ``host_age`` is the time since the last sign of the member's
-    host (an answer, a refusal or a TCP acknowledgement), None without one. ``waiting`` is how long a
-    request that was sent has had no answer. ``certificate_left`` is the time until the member's certificate
-    expires. All are in seconds. ``other_id`` is the id in the answer if another node answered.
-    ``answered_id`` is the id in the answer of a member that is only known by its address. ``sign`` is why the
-    probe failed, if the error shows that. ``sealed``: its sidecar has no report,
-    because the member has been sealed since that sidecar started. ``not_joined``: its sidecar has no report,
-    because the server has no data. ``new_ip``: this is the first result since its host name has led to a
-    different IP address. ``guessed``: no system or setting names the protocol of the port.
+    Times are in seconds.
+
+    - ``round_trip`` is the time until the answer.
+    - ``host_age`` is the time since the last sign of the member's host: an answer, a refusal or a TCP
+      acknowledgement. It is None without such a sign.
+    - ``waiting`` is how long a request that was sent has had no answer.
+    - ``certificate_left`` is the time until the member's certificate expires, and ``certificate_lifetime``
+      its total validity.
+    - ``other_id`` is the id in the answer, if a different node answered.
+    - ``answered_id`` is the id in the answer of a member that is known only by its address.
+    - ``sealed``: the member's sidecar has no report, because its server has been sealed since that sidecar
+      started.
+    - ``not_joined``: the member's sidecar has no report, because its server has no data.
+    - ``new_ip``: this is the first result since the member's host name has resolved to a different IP
+      address.
+    - ``sign`` is why the probe failed, if the error shows that.
+    - ``guessed``: neither the system nor a setting names the port's protocol, so the probe may not fit it.
     """
 
     peer: str
@@ -385,16 +424,19 @@ class ProbeResult(Struct, frozen=True, tag=True):
 
 
 class ReportedMember(Struct, frozen=True):
-    """The direct evidence of another sidecar about one member. Times are in seconds; None means never.
+    """What the reporting sidecar has itself observed about one member. Times are seconds; None means never.
 
-    ``silence`` is the time since the last contact, or since that sidecar started. ``heartbeat`` is the time
-    since the last heartbeat, status or answered TLS probe, and ``raft`` since the last answered Raft probe.
-    ``refusals`` is the number of refused probes since the last contact, and ``refused_for`` the time
-    between the first and the last of them. ``host`` is the time since the last answer of its host, and
-    ``unanswered`` means that its main loop does not answer, although its host does. ``unconnected`` is the
-    time for which the probes can't connect to its Raft port, None if they can. ``never_connected``: they
-    never could. ``port_answered``: its Raft port has ever answered or closed a probe of any sidecar.
-    ``gone``: it is the node of that sidecar, has no port to probe, and its process has ended.
+    - ``silence`` is the time since the last contact, or since the reporter began to watch the member.
+    - ``heartbeat`` is the time since the last heartbeat, status or answered TLS probe.
+    - ``raft`` is the time since the last answered Raft probe.
+    - ``refusals`` is the number of refused probes since the last contact, and ``refused_for`` the time
+      between the first and the last of them.
+    - ``host`` is the time since the last answer of the member's host.
+    - ``unanswered``: the member's main loop does not answer, although its host does.
+    - ``unconnected`` is the time for which the probes have failed to connect to the Raft port. It is None if
+      they connect. ``never_connected``: no probe has ever connected.
+    - ``port_answered``: the Raft port has answered or closed a probe of any sidecar at least once.
+    - ``gone``: the member is the reporter's own node, has no port to probe, and its process has ended.
     """
 
     peer: str
@@ -424,7 +466,10 @@ class ReportedLog(Struct, frozen=True):
 
 
 class ReportedVoter(Struct, frozen=True, rename={"takes_part": "confirms"}):
-    """The standing of a voter for another sidecar, with the values of :mod:`raft_exporter.health.voters`."""
+    """A voter's standing, as the reporting sidecar sees it.
+
+    The fields have the values of :class:`raft_exporter.health.voters.standing.Voter`.
+    """
 
     peer: str
     standing: str
@@ -443,7 +488,11 @@ class ReportedOverride(Struct, frozen=True):
 
 
 class UnverifiedProblem(Struct, frozen=True):
-    """A problem of the ``members``, which the ``sidecars`` had found while ``leader`` led."""
+    """A problem of which no sidecar can tell whether it has ended, as it appears in a report.
+
+    ``check`` and ``peer`` identify the problem, and ``members`` are the members that it is about.
+    ``sidecars`` are those that had found it, and ``leader`` is the member that led at that time.
+    """
 
     check: str
     peer: str = ""
@@ -452,11 +501,15 @@ class UnverifiedProblem(Struct, frozen=True):
     sidecars: tuple[str, ...] = ()
     leader: str = ""
     missing: tuple[str, ...] = ()
-    """The voters in the label of its alert."""
+    """The voters in the label ``missing`` of the problem's alert."""
 
 
 class ReportedAbsence(Struct, frozen=True):
-    """A member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0."""
+    """The clock of a member's restart time, as it appears in a report.
+
+    The member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0 if it is still
+    away.
+    """
 
     peer: str
     age: float
@@ -464,19 +517,19 @@ class ReportedAbsence(Struct, frozen=True):
 
 
 class Seat(Struct, frozen=True):
-    """A voter in the roster, with its short name."""
+    """The place of one voter in the roster, with that voter's id, short name and address."""
 
     id: str
     name: str
     address: str = ""
     abandoned: bool = False
-    """The cluster was recovered without it."""
+    """The cluster was recovered without this voter, as with ``peers.json``."""
     failed: bool = False
-    """It was down when the cluster removed it, or when another voter joined."""
+    """The voter was down when the cluster removed it, or when another voter joined."""
 
 
 class ReportedRoster(Struct, frozen=True):
-    """How many voters the cluster should have for another sidecar, and which of them have left."""
+    """A sidecar's roster in its report: how many voters the cluster should have, and the vacant seats."""
 
     size: int
     vacancies: tuple[Seat, ...] = ()
@@ -487,7 +540,7 @@ class WriteProbeState(Struct, frozen=True):
 
     result: WriteResult
     lasted: float = 0.0
-    """The seconds since the first probe of those that have worked, or have failed, in a row."""
+    """The seconds since the first of the consecutive probes that have had this ``result``."""
     worked: float | None = None
     """The seconds since a probe last worked. None if none has."""
     is_only_slow: bool = False
@@ -507,64 +560,79 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """What another sidecar concludes from its own evidence, besides the checks that fire there."""
 
     leader: str = ""
-    """Empty if it knows none."""
+    """The id of the leader according to the reporter. Empty if it knows none."""
     voters: tuple[ReportedVoter, ...] = ()
     confirming: tuple[tuple[str, str], ...] = ()
-    """Its pending problems."""
+    """The check and the member of each problem that is pending at the reporter."""
     abstains: tuple[str, ...] = ()
-    """The checks on which it outvotes no other sidecar: they lack a source, or are in ``cant_tell``."""
+    """The checks on which the reporter does not vote: they lack a source, or are in ``cant_tell``."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
-    """The member for which it has reserved the next restart. None: it accepts any member."""
+    """The member for which the reporter has reserved the next restart. Empty: none. None: it accepts any."""
     signs: tuple[tuple[str, str], ...] = ()
-    """Each member for which it observes a :class:`Sign`, with that sign."""
+    """Pairs of a member's id and a :class:`Sign` that the reporter observes about that member."""
     leaderless: bool = False
-    """Its node runs, and has no leader."""
+    """The reporter's node runs, and has no leader."""
     applies_nothing: bool = False
-    """The state machine of its node hangs."""
+    """The state machine of the reporter's node hangs."""
     cant_tell: tuple[str, ...] = ()
-    """The checks of which it can't tell whether their problems have ended."""
+    """The checks for which the reporter lacks the evidence to tell whether their problems have ended."""
     cant_tell_members: tuple[str, ...] = ()
-    """The members about which it can't tell."""
+    """The members about which the reporter has too little evidence to vote."""
     unverified: tuple[UnverifiedProblem, ...] = ()
     resolved: tuple[tuple[str, str], ...] = ()
-    """The problems whose end it has seen lately."""
+    """The check and the member of each problem that the reporter has seen resolve in the last two minutes."""
     restarted: tuple[tuple[str, float], ...] = ()
-    """The member and the ``set_at`` of each maintenance whose restart it has noticed."""
+    """The member and the ``set_at`` of each maintenance whose restart the reporter has noticed."""
     uptime: float | None = None
-    """The seconds since that sidecar started."""
+    """The seconds since the reporter started."""
     absences: tuple[ReportedAbsence, ...] = ()
     waiting: tuple[tuple[str, str, float], ...] = ()
-    """The check, the member and the seconds left of each problem that waits for a restart."""
+    """The check, the member and the seconds left of each problem whose alert waits for the restart time."""
     at_risk: tuple[str, ...] = ()
     """The members for which ``quorum_at_risk`` fires."""
     covering: tuple[tuple[str, str], ...] = ()
-    """The check and the member of each alert that it raises, and that can hide others."""
+    """The check and the member of each alert that the reporter raises, and that can inhibit other alerts."""
     outage_age: float | None = None
-    """The seconds since the start of the outage that it exports, if it knows that start."""
+    """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
     restart_time: float | None = None
+    """The reporter's ``cluster.restart_time``. 0: not set. None: its version does not report the setting."""
     expected_voters: int | None = None
-    """Its settings in the section ``cluster``. 0: not set. None: its version does not report them."""
+    """The reporter's ``cluster.expected_voters``.
+
+    0: not set. None: its version does not report the setting.
+    """
     departed: tuple[str, ...] = ()
-    """The ids in the label of its page about voters that have left, even if some seats are filled again."""
+    """The ids in the label ``missing`` of the reporter's RaftQuorumAtRisk, if one of them is no voter.
+
+    They stay listed even if some seats are filled again. A new sidecar uses them to export the same label.
+    """
     write_probe: WriteProbeState | None = None
-    """None if its write probe is off, or if its version has none."""
+    """The state of the reporter's write probe. None if the probe is off, or if its version has none."""
 
 
 class Report(Struct, frozen=True, tag=True):
-    """The report of another sidecar, whose node is ``reporter``.
+    """What a sidecar shares with the others: its contacts, its node's state, and its problems.
 
-    ``configuration`` is the Raft configuration of that node. ``heartbeat_timeout`` is its HeartbeatTimeout,
-    at most one second. None means that it is the same as here. ``checks`` are its active health checks, each
-    with the member that it is about. ``leads``: that node is the leader, and no standby. ``muted`` are the
-    members with an override that only that sidecar has, each with the seconds until it ends.
-    ``has_leader``: that node leads
-    or follows a leader, so its configuration is current. ``sealed``: it waits to be unsealed.
-    ``api_down``: its API does not answer its sidecar. ``causes`` has the name of the cause for some of the
-    ``checks``. ``address`` and ``cluster_id`` are those of that node, ``leader`` is the id of its leader, and
-    ``commit_seconds`` how long a commit usually took while it led. ``follows``: that node reports that it
-    is not the leader. ``assessment`` is None in a report with evidence only.
+    ``reporter`` is the id of that sidecar's node. docs/development/protocols.md describes the wire format.
+
+    These fields are about the reporter's node:
+
+    - ``configuration``, ``address`` and ``cluster_id`` are its Raft configuration, Raft address and cluster
+      id.
+    - ``heartbeat_timeout`` is its HeartbeatTimeout, at most one second. None means the same as on this node.
+    - ``leads``: it is the leader, and is not a standby. ``follows``: it reports that it is not the leader.
+    - ``has_leader``: it leads or follows a leader, so its configuration is current. ``leader`` has that id.
+    - ``sealed``: it waits to be unsealed. ``api_down``: its API does not answer its sidecar.
+    - ``commit_seconds`` is how long a commit usually took while it led.
+
+    These fields are about the reporting sidecar:
+
+    - ``checks`` has the check and the member of each problem that fires there. ``causes`` repeats some of
+      these pairs with the name of the cause.
+    - ``muted`` has the members with an override that only this reporter has, each with the seconds left.
+    - ``assessment`` is None if the report contains only evidence.
     """
 
     reporter: str
@@ -590,18 +658,19 @@ class Report(Struct, frozen=True, tag=True):
     assessment: Assessment | None = None
     server_version: str = ""
     host_names: tuple[tuple[str, str], ...] = ()
-    """The id and the host name of each member for which that sidecar knows one."""
+    """The id and the host name of each member whose host name the reporter knows."""
     roster: ReportedRoster | None = None
     member_logs: tuple[MemberLog, ...] = ()
     """What the leader's autopilot knows about the members whose own sidecars do not report their logs."""
     leaderless_for: float | None = None
-    """The seconds since that node last had a leader, even before its sidecar restarted. None: unknown."""
+    """The seconds since the reporter's node last had a leader, across sidecar restarts. None: unknown."""
 
 
 class OtherReport(Struct, frozen=True, tag=True):
-    """The sidecar that should be that of ``peer`` has sent the report of another node.
+    """A report that was fetched from the address of ``peer``'s sidecar, but can be from a different node.
 
-    If that sidecar does not know its node's id, the report has only the node's address and cluster id.
+    ``identity.py`` uses it to find out who runs at that member's address. If the sidecar there does not know
+    its node's id, the report has only the node's address and cluster id.
     """
 
     peer: str

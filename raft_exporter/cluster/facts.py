@@ -1,4 +1,11 @@
-"""What is known about a member. The evidence comes from the sources, and the rules use only the facts."""
+"""The facts about one member: the conditions that the failure detector's rules test.
+
+``member.py`` collects a member's evidence in :class:`MemberEvidence`, mostly as the times of the last events.
+:class:`Facts` compares these times with the thresholds, and ``rules.py`` turns the facts into a state.
+
+A probe is a request to the member's Raft port. A contact is any sign that the member's process runs, such as
+a heartbeat or an answered probe. A member without a port (``portless``) can't be probed.
+"""
 
 from __future__ import annotations
 
@@ -15,56 +22,71 @@ class MemberEvidence(Struct):
     """The evidence about one member. Times are in seconds of the observed clock, or :data:`NEVER`."""
 
     armed_at: float
-    """Start of the time without contact: the member became known, was reset, or isolation ended."""
+    """When this sidecar began to watch the member. The time without contact never starts earlier.
+
+    It starts again when the member's address changes, and after a pause of the sidecar or an isolation of its
+    node.
+    """
     grace_until: float = NEVER
-    """Until when a new member is unknown if there was no contact yet."""
+    """Until when a member that has just joined stays unknown while there is no contact with it."""
     heartbeat_at: float = NEVER
-    """The last heartbeat: a follower answered this node, or the leader contacted this node."""
+    """The last heartbeat: the member answered this node as a follower, or contacted it as the leader."""
     heartbeats_expected: bool = True
-    """The source would report a later heartbeat, so missing heartbeats count against the member."""
+    """The source of the heartbeats is up, so missing heartbeats count against the member."""
     status_at: float = NEVER
-    """The last status of this node. Other members have none."""
+    """When the member last sent its status. Only the node beside this sidecar sends one."""
     process_at: float = NEVER
     """The last answered TLS or TCP probe. It proves that the process is up, but not its main loop."""
     main_loop_at: float = NEVER
     """The last answered Raft probe. It proves that the main loop runs."""
     opaque_at: float = NEVER
-    """When a process last closed a probe without an answer, as at a port that needs a server's key."""
+    """When a process at the member's Raft port last closed a probe without an answer.
+
+    A port that admits only cluster members does that, but so can a proxy in front of a dead member.
+    """
     vouched_at: float = NEVER
-    """The last such time at which other evidence showed that this process is the member."""
+    """The last ``opaque_at`` that counts as a contact, because other evidence showed that the member runs."""
     contact_at: float = NEVER
-    """The last direct contact of any kind, even if its evidence was reset later."""
+    """This sidecar's last contact of any kind with the member. It survives a reset of the other evidence."""
     host_at: float = NEVER
     """The last answer of the member's host to a probe of its Raft port."""
     sidecar_host_at: float = NEVER
     """The last answer of the member's host to a request to its sidecar."""
     sidecar_host_since: float = NEVER
-    """The first of these answers without a gap."""
+    """Since when the member's host has answered the requests to its sidecar without a gap."""
     asked_at: float = NEVER
     """When the unanswered probe was sent."""
     asks_main_loop: bool = True
     """The unanswered probe is a Raft probe."""
     main_loop_stopped: bool = False
-    """Its telemetry continues without a sign of the main loop. Only its own sidecar knows this."""
+    """The member's telemetry continues without a sign of the main loop. Only its own sidecar sees this."""
     stalled_since: float = NEVER
-    """Since when its main loop hangs. Only proof ends that: see ``Member._end_stall``."""
+    """Since when the member's main loop hangs.
+
+    Only proof of progress resets it: see ``Member._end_stall``.
+    """
     unanswered: int = 0
-    """Probes in a row that timed out."""
+    """The number of consecutive probes that timed out."""
     bad_answers: int = 0
-    """Probes in a row with an answer that is not from this member."""
+    """The number of consecutive probes that got an invalid answer, or the answer of a different node."""
     refusals: int = 0
-    """Refused probes since the last contact."""
+    """The number of refused probes since the last contact."""
     first_refusal_at: float = NEVER
     last_refusal_at: float = NEVER
     path_proven: bool = False
-    """A probe reached this member before, and no later heartbeat contradicted a refusal."""
+    """Probes of this address are known to reach the member, so a refused probe means that it is down.
+
+    An answered probe sets this. A heartbeat after a refusal resets it, because something else has then
+    refused the probe, such as a firewall.
+    """
     installing_snapshot: bool = False
     """The member reports that it installs a snapshot."""
     run_first_at: float = NEVER
-    """The first of the contacts in a row, without a failure or a gap. :data:`NEVER` after a failure."""
+    """The start of the present run of contacts without a failure or a gap. :data:`NEVER` after a failure."""
     run_last_at: float = NEVER
+    """The last contact of that run. A member that was offline needs a run of ``rise_span`` to be online."""
     isolated: bool = False
-    """This node reaches no majority of the voters."""
+    """The node beside this sidecar reaches no majority of the voters, so a silent member proves nothing."""
     reported_at: float = NEVER
     """The last contact that a credible report of another sidecar contained."""
     reported_since: float = NEVER
@@ -74,25 +96,34 @@ class MemberEvidence(Struct):
     reported_host_at: float = NEVER
     """The last answer of the member's host that a credible report contained."""
     reported_unanswered_at: float = NEVER
-    """When another sidecar last reported that it does not answer, although its host does."""
+    """When another sidecar last reported that the member does not answer, although its host does."""
     reported_closed_at: float = NEVER
-    """When its own sidecar last reported that its Raft port is closed."""
+    """When the member's own sidecar last reported that the member's Raft port is closed."""
     reported_stalled: bool = False
-    """Another sidecar reports that it has been stalled for some time."""
+    """The check ``peer_stalled`` fires for the member at another sidecar."""
     unwatched_at: float = NEVER
-    """When it was last stalled, and no sidecar was in a position to hear its process."""
+    """When the member was last stalled while no sidecar could tell whether its process runs.
+
+    Only the member's own sidecar and the leader's have contact with a process whose main loop hangs.
+    """
     silent_reporters: int = 0
-    """Credible reporters without contact to the member. The member's own sidecar does not count."""
+    """How many credible reporters have lost contact with the member, not counting its own sidecar."""
     reporters_needed: int = 1
-    """The number of such reporters that confirms a failure in full."""
+    """How many ``silent_reporters`` confirm a failure.
+
+    With that many, a silent member is offline after ``gone_after``. With fewer, it takes ``alone_after``.
+    """
     portless: bool = False
-    """Its Raft address has no port, so this sidecar can't probe it. Only then, the following fields count."""
+    """The member's Raft address has no port, as on a message bus, so this sidecar can't probe it.
+
+    ``awaited_since``, ``disconnected_at`` and ``reported_missing`` apply only to such a member.
+    """
     awaited_since: float = NEVER
-    """Since when this node leads, and would know of an answer to its heartbeats."""
+    """For a member without a port: since when this node leads, and expects answers to its heartbeats."""
     disconnected_at: float = NEVER
-    """When the process of this node closed the connection to its sidecar. Other members have none."""
+    """For this node, if it has no port: when its process closed the connection to this sidecar."""
     reported_missing: bool = False
-    """A credible reporter should have contact with it, and has none."""
+    """For a member without a port: a credible reporter expects contact with the member, and has none."""
 
     @property
     def is_own_port(self) -> bool:
@@ -101,14 +132,14 @@ class MemberEvidence(Struct):
 
 
 class PortState(Enum):
-    """What the Raft port of a member does."""
+    """Whether a member's Raft port refuses connections."""
 
     UNKNOWN = auto()
-    """It does not refuse connections. It can be open, or out of reach."""
+    """No refusal counts. The port can be open, or unreachable."""
     REFUSES = auto()
-    """It refused a connection. This can be a restart."""
+    """The port has refused a connection. The server may only be restarting."""
     CLOSED = auto()
-    """It refuses all connections."""
+    """The port has refused at least two connections, ``refusal_span`` or more apart."""
 
 
 class Contact(Enum):
@@ -121,10 +152,10 @@ class Contact(Enum):
 
 
 class Facts:
-    """The facts about one member at the observed time ``now``. ``previous`` is the last result.
+    """The facts about one member at the observed time ``now``. ``previous`` is its last detected state.
 
-    Each fact is derived from the evidence alone, with its own times. A source that has gone silent proves
-    nothing: a missing answer counts only after a question.
+    A source that has gone silent proves nothing about the member. So a missing answer counts only if a probe
+    was sent, or a heartbeat was due.
     """
 
     def __init__(
@@ -137,15 +168,16 @@ class Facts:
 
     @cached_property
     def is_starting(self) -> bool:
-        """It joined a short time ago, and has never answered."""
+        """Whether the member joined less than ``join_grace`` ago, and has never answered."""
         return self._contact_at == NEVER and self._now < self.evidence.grace_until
 
     @cached_property
     def port(self) -> PortState:
-        """Whether its Raft port is closed.
+        """Whether the member's Raft port is closed, according to the refused probes.
 
-        A refusal is newer than any contact, because a contact resets the refusals. If no probe ever reached
-        the member, its address can be wrong. Then a recent heartbeat counts more.
+        The refusals are newer than any contact, because a contact resets them. But if no probe has ever
+        reached the member, the probed address can be wrong. A recent contact of any sidecar then outweighs
+        them.
         """
         e, t = self.evidence, self._limits
         silent = self._now - max(self._heard_at, e.reported_at) >= t.suspect_after
@@ -153,29 +185,36 @@ class Facts:
             return PortState.UNKNOWN
         span = e.last_refusal_at - e.first_refusal_at
         confirmed = e.refusals > 1 and span >= t.refusal_span
-        # A contact up to half a refusal_span after the refusal does not contradict it.
+        # Wait half a refusal_span longer, because a contact in that time does not contradict a refusal.
         stale = self._now - e.last_refusal_at >= t.suspect_after + t.refusal_span / 2
+        # An old refusal stops counting if it was never confirmed, or if the member may have returned
+        # unnoticed: this node is isolated, another sidecar has had contact since, or this one was paused.
         if stale and (not confirmed or e.isolated or max(e.reported_at, e.armed_at) > e.last_refusal_at):
-            return PortState.UNKNOWN  # while isolated or paused, it does not notice that the member returned
+            return PortState.UNKNOWN
         return PortState.CLOSED if confirmed else PortState.REFUSES
 
     @cached_property
     def is_reported_closed(self) -> bool:
-        """After our last contact, its own sidecar reported a closed Raft port, and our probes fail, too."""
+        """Whether the member's own sidecar confirms this sidecar's failed probes.
+
+        That sidecar has reported a closed Raft port after this sidecar's last contact with the member.
+        """
         e = self.evidence
         failed = e.refusals or e.unanswered or e.bad_answers
         return bool(failed) and e.reported_closed_at > self._contact_at
 
     @cached_property
     def is_disconnected(self) -> bool:
-        """It is this node, its process has closed the connection, and no sidecar has had contact since."""
+        """Whether the member is this node, has closed its connection to the sidecar, and is silent since."""
         return self.evidence.disconnected_at > self.evidence.reported_at
 
     @cached_property
     def is_gone(self) -> bool:
-        """It has no port, its own sidecar has lost the connection to its process, and no sidecar hears it.
+        """Whether the process of a member without a port has ended.
 
-        A service can also stop only its observer. Then the heartbeats go on for longer than in a shutdown.
+        The member's own sidecar has lost the connection to the process, and no sidecar has contact with it. A
+        service can also stop only its observer. So if contacts continue for ``alone_after`` after the
+        disconnect, the disconnect does not count.
         """
         e, t = self.evidence, self._limits
         if not e.portless or self.is_heard:
@@ -185,7 +224,7 @@ class Facts:
 
     @cached_property
     def contact(self) -> Contact:
-        """Who has had contact with its process within ``suspect_after``."""
+        """Which sidecars have had contact with the member's process within ``suspect_after``."""
         if self._now - self._contact_at < self._limits.suspect_after:
             return Contact.HERE
         heard = self._now - self.evidence.reported_at < self._report_valid
@@ -193,20 +232,20 @@ class Facts:
 
     @cached_property
     def is_heard(self) -> bool:
-        """Any sidecar has had contact with its process lately."""
+        """Whether any sidecar has had contact with the member lately, even while this node is isolated."""
         is_reported = self._now - self.evidence.reported_at < self._report_valid
         return is_reported or self._now - self._contact_at < self._limits.suspect_after
 
     @cached_property
     def is_heard_by_others(self) -> bool:
-        """It has no port, other sidecars have contact with it, and none misses it."""
+        """Whether a member without a port is reached by other sidecars, and missed by none."""
         e = self.evidence
         is_missed = self.is_missed or e.reported_missing
         return e.portless and self.contact is Contact.OTHERS and not is_missed
 
     @cached_property
     def has_recovered(self) -> bool:
-        """After it was offline, it has answered for long enough."""
+        """Whether the member may be online: it was not offline, or has answered for ``rise_span`` since."""
         e, t = self.evidence, self._limits
         if not self.must_recover:
             return True
@@ -216,9 +255,10 @@ class Facts:
 
     @cached_property
     def must_recover(self) -> bool:
-        """It was offline, and has not been online since.
+        """Whether the member was offline, and has to answer for ``rise_span`` before it is online again.
 
-        It is exempt if it has rejected our probes for ``rise_span``, as with TLS before its sidecar starts.
+        The member is exempt if its port has already been rejecting the probes for ``rise_span``, because its
+        process has then run for that long. This happens with TLS, if the server starts before its sidecar.
         """
         before = self.previous
         was_opaque = (before.state, before.reason) == (State.UNKNOWN, Reason.BAD_ANSWER)
@@ -226,13 +266,14 @@ class Facts:
 
     @cached_property
     def hangs(self) -> bool:
-        """A probe of any sidecar reached its host, and no sidecar gets an answer from its port.
+        """Whether the member's host receives a probe, but no sidecar gets an answer from its Raft port.
 
-        If other sidecars get answers, the connection of this sidecar waits for a lost packet instead. A
-        stalled member stays stalled until a probe is answered: a new connection may still wait for its first
-        packet.
+        If other sidecars get answers, this sidecar's connection is only waiting for a lost packet. A stalled
+        member keeps hanging until a probe is answered, because a new connection may not have delivered its
+        probe yet.
 
-        Without a port, it hangs if its process stays connected to its own sidecar, and no sidecar hears it.
+        A member without a port hangs if its process stays connected to its own sidecar, but no sidecar has
+        contact with it.
         """
         e, t = self.evidence, self._limits
         if e.portless:
@@ -242,16 +283,18 @@ class Facts:
         if self.previous.state is State.STALLED:
             return self._now - answered_at >= t.suspect_after
         silence = self._now - max(answered_at, e.armed_at)
-        # The report of another sidecar decides only when the member would count as offline.
+        # Another sidecar's unanswered probe counts only after gone_after, when the member would otherwise be
+        # offline.
         reported = silence >= t.gone_after and e.reported_unanswered_at > answered_at
         return silence >= t.suspect_after and (reported or probe_unanswered(e, t))
 
     @cached_property
     def main_loop_hangs(self) -> bool:
-        """Its main loop answers no probe, or its telemetry shows that it hangs, or it has not worked since.
+        """Whether the member's main loop hangs, according to the Raft probes or to the member's telemetry.
 
-        The last case matters when the source of the evidence fails too. For example, the API of a server
-        with a hung disk stops answering after a few minutes, while its Raft port still accepts connections.
+        A hang that was once detected lasts until the main loop works again, even if the source of the
+        evidence fails. For example, the API of a server with a hung disk stops answering after a few minutes,
+        while its Raft port still accepts connections.
         """
         e = self.evidence
         answered_at = max(e.main_loop_at, e.reported_main_loop_at)
@@ -261,18 +304,25 @@ class Facts:
 
     @cached_property
     def host_answers(self) -> bool:
-        """Any sidecar has had an answer of its host lately. Without a port, its own sidecar shows a hang."""
+        """Whether the member's host has answered any sidecar within ``host_fresh``.
+
+        Without a port, there is no probe. If the member's own sidecar sees the process hang, its host is up.
+        """
         is_reported = self.evidence.portless and self.hangs
         return is_reported or self._now - self._host_at < self._limits.host_fresh
 
     @cached_property
     def is_frozen_for_long(self) -> bool:
-        """It has hung for so long that it counts as offline."""
+        """Whether a hung member counts as offline: it already is, or it has hung for ``stall_after``."""
         return self.previous.state is State.OFFLINE or self._contact_age_of_all >= self._limits.stall_after
 
     @cached_property
     def is_unwatched_stall(self) -> bool:
-        """Its process ran while its main loop hung, and the sidecars that could hear it are gone."""
+        """Whether the member's main loop hung while its process ran, and no sidecar can see that process now.
+
+        Only the member's own sidecar and the leader's can tell a hung main loop from a frozen process. If
+        both are missing, the member stays stalled instead of becoming offline.
+        """
         e = self.evidence
         if self.previous.state is not State.STALLED or self._now - e.unwatched_at >= self._limits.gone_after:
             return False
@@ -280,7 +330,7 @@ class Facts:
 
     @cached_property
     def link_is_broken(self) -> bool:
-        """Only this sidecar has no contact, for longer than after a lost packet or a network failure."""
+        """Whether this sidecar has lacked contact with the member for longer than packet loss explains."""
         e, t = self.evidence, self._limits
         # If its host still answers this sidecar, a packet was probably lost, and is sent again.
         host_answers = self._now - max(e.host_at, e.sidecar_host_at) < t.host_fresh
@@ -288,7 +338,10 @@ class Facts:
 
     @cached_property
     def is_silent_for_all(self) -> bool:
-        """No sidecar has had contact for long enough, although this one asks."""
+        """Whether this sidecar's probes get no answer, and no sidecar has had contact for long enough.
+
+        That takes ``gone_after`` if enough other sidecars confirm the failure, and otherwise ``alone_after``.
+        """
         e, t = self.evidence, self._limits
         asked = bool(e.unanswered) or self.is_replaced
         confirmed = e.silent_reporters >= e.reporters_needed
@@ -296,9 +349,12 @@ class Facts:
 
     @cached_property
     def is_silent_for_leader(self) -> bool:
-        """It has no port, answers no heartbeats, and no sidecar has had contact for long enough.
+        """Whether a member without a port has not answered the leader's heartbeats for ``gone_after``.
 
-        One reporter is enough: only the leader asks it, and a leader that is cut off steps down.
+        No sidecar may have had any other contact with the member in that time either.
+
+        One reporter is enough: only the leader contacts such a member, and a leader that is cut off steps
+        down.
         """
         e, limit = self.evidence, self._limits.gone_after
         asked = NEVER < e.awaited_since <= self._now - limit or e.silent_reporters > 0
@@ -306,37 +362,45 @@ class Facts:
 
     @cached_property
     def is_asked(self) -> bool:
-        """There has been time for a contact, since this sidecar watches the member or the leader changed."""
+        """Whether the member has had ``suspect_after`` to answer, so that its silence means something.
+
+        The time runs from the last contact, from ``armed_at`` or from ``awaited_since``, whichever is latest.
+        """
         since = max(self._contact_at, self.evidence.armed_at, self.evidence.awaited_since)
         return self._now - since >= self._limits.suspect_after
 
     @cached_property
     def is_expected(self) -> bool:
-        """A source should have contact with it: a probe waits, a heartbeat is due, or it sent a status."""
+        """Whether this sidecar expects contact with the member.
+
+        That is the case if a probe is unanswered, if heartbeats are due, or if the member has been sending
+        its status.
+        """
         e = self.evidence
         heartbeats = (e.heartbeats_expected and e.heartbeat_at > NEVER) or e.awaited_since > NEVER
         return bool(e.unanswered) or heartbeats or e.status_at > NEVER
 
     @cached_property
     def is_replaced(self) -> bool:
-        """Another process answers at an address where this member answered before."""
+        """Whether a different process answers at an address where this member answered before."""
         return bool(self.evidence.bad_answers) and self.evidence.path_proven
 
     @cached_property
     def is_opaque(self) -> bool:
-        """A process closes our probes without an answer. It may be the member."""
+        """Whether a process at the Raft port closes the probes without an answer. It may be the member."""
         return self._now - self.evidence.opaque_at < self._limits.suspect_after
 
     @cached_property
     def is_missed(self) -> bool:
-        """This sidecar should have had contact with it, and has none."""
+        """Whether this sidecar expects contact with the member, and has had none for ``suspect_after``."""
         return self.is_asked and (self.is_replaced or self.is_expected or bool(self.evidence.refusals))
 
     @cached_property
     def _report_valid(self) -> float:
-        """The seconds for which a reported contact is recent.
+        """The seconds for which a contact in another sidecar's report counts as recent.
 
-        Without probes, each contact waits up to T in the observer before a sidecar can report it.
+        A member without a port gets T more, because each contact waits up to T in the observer before a
+        sidecar can report it.
         """
         return self._limits.suspect_after + (self._limits.unit if self.evidence.portless else 0.0)
 
@@ -357,17 +421,20 @@ class Facts:
 
     @cached_property
     def _contact_age(self) -> float:
+        """The seconds since this sidecar's last contact with the member, or since ``armed_at``."""
         return self._now - max(self._contact_at, self.evidence.contact_at, self.evidence.armed_at)
 
     @cached_property
     def _contact_age_of_all(self) -> float:
+        """The seconds since the last contact of any sidecar with the member, or since ``armed_at``."""
         return min(self._contact_age, self._now - self.evidence.reported_at)
 
 
 def probe_unanswered(e: MemberEvidence, thresholds: Thresholds) -> bool:
-    """Return whether a probe is not answered, although the member's host answered after it was sent.
+    """Return whether a probe has reached the member's host, and the process does not answer it.
 
-    An answer of its sidecar does not prove that the probe arrived, so it has to answer for some time.
+    A TCP acknowledgement after the request proves that the probe has arrived. An answer from the port of the
+    member's sidecar does not prove that, so such answers count only after ``suspect_after``.
     """
     sidecar_answers = e.sidecar_host_at - max(e.asked_at, e.sidecar_host_since) >= thresholds.suspect_after
     return e.unanswered > 0 and (e.host_at > e.asked_at or sidecar_answers)

@@ -1,4 +1,9 @@
-"""Who answers at the address of a member: an answer is a sign of life only if nothing contradicts it."""
+"""Whether the process that answers at a member's address really is that member.
+
+An answered probe shows only that something runs there. That can be a server with a new id, a server of
+another cluster, or a proxy in front of a dead server. ``ClusterState`` passes reports and probe results
+through :class:`Identities`, so that such answers do not keep a dead member online.
+"""
 
 from __future__ import annotations
 
@@ -13,15 +18,18 @@ from raft_exporter.cluster.quorum import majority
 
 
 class Stranger(NamedTuple):
-    """Another node at the address of a member. Its sidecar has reported it from ``since`` until ``at``."""
+    """A different node that runs at a member's address.
+
+    The sidecar at that address first reported it at the time ``since``, and last at the time ``at``.
+    """
 
     id: str
     since: float
     at: float
     in_other_cluster: bool
-    """It serves the clients of another cluster. It can have the id of the member."""
+    """The node belongs to another cluster. It can still have the same id as the member."""
     by_recovery: bool = False
-    """One of the two clusters was recovered without the servers of the other."""
+    """The two clusters were one, until a recovery with ``peers.json`` left out some of the servers."""
 
 
 class Identities:
@@ -29,27 +37,35 @@ class Identities:
 
     def __init__(self, node: Node, members: Members) -> None:
         self.strangers: dict[str, Stranger] = {}
-        """The members at whose address a sidecar reports another node, or another cluster."""
+        """The confirmed strangers, by the id of the member whose address they have."""
         self.at_loopback: set[str] = set()
-        """The members whose address works only on their own host, although others have a real one."""
+        """The members with a loopback address in a cluster where others have a real one.
+
+        A probe of such an address from another host reaches that other host, not the member.
+        """
         self.is_outsider = False
-        """Whether most voters are in another cluster than this node, or were before its recovery."""
+        """Whether this node is the one in the wrong cluster.
+
+        That is so if most voters are in another cluster, or if the voters that this node's recovery has left
+        out form a cluster of their own.
+        """
         self.has_proxy = False
-        """Whether something else accepts the connections to the Raft port of this node, which has ended."""
+        """Whether this node's process has ended, but something else accepts connections at its Raft port."""
         self._node, self._members = node, members
         self._suspected: dict[str, Stranger] = {}
         self._configured: set[str] = set()
 
     def set_servers(self, servers: Sequence[Server], static: Sequence[Server]) -> None:
-        """Use new members. The sidecar reaches the ``static`` ones at an address of its own configuration."""
+        """Use a new list of members. ``static`` are those whose address is in the sidecar's configuration."""
         self._configured = {server.id for server in static}
         self.at_loopback = at_loopback(servers) - self._configured
         self.strangers = {peer: each for peer, each in self.strangers.items() if peer in self._members}
 
     def update(self, limit: float, now: float) -> None:
-        """Confirm the strangers that have lasted for ``limit`` seconds, and forget those that are as old.
+        """Confirm each stranger that has been reported for ``limit`` seconds.
 
-        When the leader leaves, the members disagree for a moment too.
+        A stranger whose last report is ``limit`` seconds old is forgotten. The wait is needed because the
+        members of one cluster also disagree for a moment when their leader leaves.
         """
         recent = ((peer, each) for peer, each in self._suspected.items() if now - each.at < limit)
         self._suspected = {peer: each for peer, each in recent if peer in self._members}
@@ -61,10 +77,14 @@ class Identities:
         self.is_outsider = has_most or any(each.abandoned for each in others)
 
     def add_report(self, peer: str, report: Report, now: float, *, node_up: bool) -> None:
-        """Add the report of the sidecar at the address of a member, whatever its id is.
+        """Check whether the report from the sidecar at ``peer``'s address shows a stranger there.
 
-        With another Raft address, its node is a neighbour on the same host. Without a leader or a log, its
-        sidecar may only remember the id. Without a token, it knows the servers only by their addresses.
+        A report with an unexpected id is not always from a stranger:
+
+        - If its node has a different Raft address, it is a neighbour on the same host.
+        - If its node has neither a leader nor a log, the sidecar may only remember an old id.
+        - A sidecar without a token knows the servers only by their addresses, which can't be compared with
+          ids.
         """
         address, before = self._members[peer].server.address, self._suspected.pop(peer, None)
         is_comparable = report.reporter == peer or address not in {peer, report.reporter}
@@ -79,9 +99,10 @@ class Identities:
             self.strangers.pop(peer, None)
 
     def other_id(self, peer: str) -> str:
-        """Return the id of the node that answers instead of a member, if it is certain that one does.
+        """Return the id of the node that answers in place of the member ``peer``. Empty if not certain.
 
-        Until any other member has answered with its id, the ids that the sidecar has can be wrong instead.
+        An unexpected id in the answer to a probe counts only after a probe has confirmed the id of some
+        member other than this node. Until then, the ids that this sidecar has may be the wrong ones.
         """
         if peer in self.strangers:
             return "" if self.is_outsider else self.strangers[peer].id
@@ -92,11 +113,17 @@ class Identities:
         return other_id if any(member.evidence.path_proven for member in others) else ""
 
     def as_evidence(self, result: ProbeResult, now: float) -> ProbeResult:
-        """Return what a probe proves about its member, if other evidence shows who was at its address."""
+        """Return the result of a probe, corrected if the answer did not come from the member.
+
+        - A probe of another member's loopback address becomes a local error, unless the answer is from Raft.
+        - An answer from a proxy in front of this node's dead process becomes a refusal.
+        - An answer from a stranger becomes a bad answer, with the stranger's id.
+        """
         peer, outcome, other_id = result.peer, result.outcome, ""
         has_own_id = result.term is not None
         if peer in self.at_loopback and peer != self._node.id and not has_own_id:
-            return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)  # it asked this host
+            # The probe has reached this host, not the member's.
+            return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)
         if peer == self._node.id:
             self.has_proxy = outcome is Outcome.BAD_ANSWER and self._node.has_ended(now)
         if result.kind is ProbeKind.SIDECAR or outcome not in {Outcome.OK, Outcome.BAD_ANSWER}:
@@ -111,9 +138,11 @@ class Identities:
         return ProbeResult(peer, result.kind, outcome, host_age=0.0, age=result.age, other_id=other_id)
 
     def _is_split_by_recovery(self, peer: str, report: Report, *, node_up: bool) -> bool:
-        """Return whether the servers that a recovery has left out have elected a leader among them.
+        """Return whether a recovery has split this node and ``peer`` into two clusters, each with a leader.
 
-        A recovered server keeps its id and that of its cluster. One that has lost its data does not.
+        Either this node's cluster was recovered without ``peer``, or that of ``peer`` was recovered without
+        this node's leader. A recovered server keeps its id and its cluster id. If either differs, the server
+        has lost its data instead.
         """
         if report.reporter != peer or self._has_other_cluster_id(report):
             return False
@@ -129,11 +158,12 @@ class Identities:
         return bool(report.cluster_id) and self._node.opinion.cluster_id not in {"", report.cluster_id}
 
     def _is_of_other_cluster(self, report: Report) -> bool:
-        """Return whether a reporter belongs to another cluster than this node, whatever the terms are.
+        """Return whether a reporter belongs to a different cluster from this node, whatever the terms are.
 
-        Vault has an id for each cluster, but keeps it in a recovery. Otherwise, both have a leader, and the
-        reporter does not know ours. A member that is behind can lack our leader in its configuration too,
-        but it follows this leader.
+        Different cluster ids prove that. But only Vault has a cluster id, and keeps it in a recovery. So it
+        also counts if the reporter follows a different leader, and lacks this node's leader in its Raft
+        configuration. A member that is only behind can lack that leader in its configuration too, but still
+        follows it.
         """
         if self._has_other_cluster_id(report):
             return True

@@ -1,4 +1,7 @@
-"""Counters of the evidence that the sources report."""
+"""Counters of the sources' input, and whether each source is up.
+
+The sources write them, the views read them.
+"""
 
 from __future__ import annotations
 
@@ -15,9 +18,10 @@ class InputCounters:
     observations: Counter[ObservationKind] = field(default_factory=Counter)
     dropped: int = 0
     requests: int = 0
-    """The requests that polled the API of the node."""
+    """The number of requests that the sidecar has sent to the node's API."""
     rejected: Counter[tuple[str, str]] = field(default_factory=Counter)
+    """The number of rejected inputs, by source and reason."""
     up: dict[str, bool | None] = field(default_factory=dict)
-    """Whether each source is connected. None: it is optional and has never connected."""
+    """Whether each source is connected, by name. None: the source is optional, and has never connected."""
     heard: bool = False
     """Whether there was any evidence. The identity of the node does not count."""

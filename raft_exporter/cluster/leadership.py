@@ -1,4 +1,8 @@
-"""Who leads the cluster, as one sidecar knows it. All checks, views and commands use this one value."""
+"""Who leads the cluster, as far as one sidecar knows.
+
+The node's status, its telemetry and the other sidecars' reports can each show a leader. This module combines
+them into one :class:`Leadership`, so that all checks, views and commands use the same answer.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ class Leadership(Struct, frozen=True):
     """The leader of the node, or the node itself if it leads. A field is None if no source can tell."""
 
     exists: bool | None
-    """Whether there is a leader. Its id can be unknown."""
+    """Whether there is a leader. This can be true while ``id`` is None, because telemetry names no leader."""
     id: str | None
     address: str | None
     missing_since: float | None = None
@@ -55,9 +59,11 @@ def is_leaderless(state: ClusterState, leader: Leadership, now: float) -> bool:
 
 
 def may_have_restarted(state: ClusterState, leader: str | None, now: float) -> bool:
-    """Return whether a leader has just been down, and its own sidecar does not report that it leads.
+    """Return whether the member ``leader`` may have lost its leadership in a restart.
 
-    A restarted process is a follower, but the others name it as their leader until the next election.
+    A restarted process is a follower, but the others still name it as their leader until the next election.
+    So this is true if the member was down within the last three HeartbeatTimeouts, and its own sidecar does
+    not report that it leads.
     """
     member, limits = state.members.get(leader or ""), state.thresholds
     if member is None or member is state.own or not member.failed_since(now - 3 * limits.heartbeat_timeout):
@@ -83,9 +89,10 @@ def _named(state: ClusterState, now: float) -> str | None:
 
 
 def _exists(state: ClusterState, now: float) -> bool | None:
-    """Return whether there is a leader that no source names.
+    """Return whether the node has a leader, when no source names one. None if that is unknown.
 
-    A source that has gone silent proves nothing. An API that refuses the token does not name the leader.
+    Heartbeats in the telemetry prove a leader. A missing name proves none only if the source would name one:
+    a source that has gone silent does not, and neither does an API that refuses the token.
     """
     node, status = state.node, state.recent_status(now)
     if status is None:
@@ -102,10 +109,11 @@ def _exists(state: ClusterState, now: float) -> bool | None:
 
 
 def _missing_since(state: ClusterState) -> float:
-    """Return since when a node that has no leader has had none.
+    """Return since when the node has had no leader. Call this only if it has none.
 
-    The last contact can be much older, if its source ended. A follower notices a missing leader within two
-    HeartbeatTimeouts.
+    That is its last contact with a leader. But if the source of those contacts has stopped, the last known
+    one can be far too old. A follower notices a missing leader within two HeartbeatTimeouts, so the result is
+    at most that long before the node reported the loss.
     """
     noticed_at = state.node.leader_since - 2 * state.thresholds.heartbeat_timeout
     since = max(state.node.leader_contact_at, noticed_at)

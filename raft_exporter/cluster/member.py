@@ -1,4 +1,9 @@
-"""One member of the cluster: its evidence, its counters and its detected state."""
+"""One member of the cluster: its evidence, its counters and its detected state.
+
+``ClusterState`` passes each piece of evidence to the member that it is about. :meth:`Member.detect` adds what
+the other sidecars report, and runs the failure detector. :meth:`Member.report` returns the member's row in
+this sidecar's own report.
+"""
 
 from __future__ import annotations
 
@@ -31,15 +36,16 @@ from raft_exporter.cluster.states import NEVER, Detected, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 
 _FLAPPING: Final = 4
-"""A member that went offline so often within :data:`FLAPPING_SECONDS` is flapping.
+"""How often a member must go offline within :data:`FLAPPING_SECONDS` to be flapping.
 
-It ends when the member has not failed for a third of that time.
+The flapping ends when the member has not failed for a third of that time, which is five minutes.
 """
 
 _FLAPPING_SLOWLY: Final = 5
-"""The same within three times as long. Three rolling restarts and a reboot are only four.
+"""How often a member must go offline within three times :data:`FLAPPING_SECONDS` to be flapping too.
 
-It ends when the member has not failed for one and a half times its average interval.
+Three rolling restarts and a reboot are only four stops, so they do not count. This flapping ends when the
+member has not failed for one and a half times the average interval between its failures.
 """
 
 FLAPPING_SECONDS = 900.0
@@ -47,15 +53,16 @@ FLAPPING_SECONDS = 900.0
 _DAY: Final = 86_400.0
 
 _PROBED_LOG: Final = 2.0
-"""Seconds for which the log index from a probe takes precedence over a lower one from its own sidecar."""
+"""Seconds for which a probed log index takes precedence over a lower one that the node reports itself."""
 
 
 class HeartbeatSource(Struct, frozen=True):
-    """The source that reports the heartbeats of this node.
+    """The state of the source that reports this node's heartbeats: the observer, or the telemetry.
 
-    Missing heartbeats count against a member only while the source is ``up``. ``lag`` is the time in seconds
-    since it last sent anything: heartbeats from that time may be missing. ``leads_since`` is since when the
-    node leads, if the source has reported answers to its heartbeats.
+    Missing heartbeats count against a member only while the source is ``up``. ``lag`` is the number of
+    seconds since the source last sent anything, so heartbeats from that time may not have been reported yet.
+    ``leads_since`` is since when the node leads, but only if the source has reported an answer to any
+    heartbeat.
     """
 
     up: bool
@@ -64,7 +71,10 @@ class HeartbeatSource(Struct, frozen=True):
 
 
 class Transition(Struct, frozen=True):
-    """A state change and its evidence. ``before`` is None if the member joined, ``after`` if it left."""
+    """A change of a member's state, with the evidence that led to it.
+
+    ``before`` is None if the member has joined, and ``after`` is None if it has left.
+    """
 
     server: Server
     before: Detected | None
@@ -97,7 +107,7 @@ class Member:
     def __init__(self, server: Server, now: float, grace: float | None = None) -> None:
         self.server = server
         self.host_name = ""
-        """The name of its host or pod, according to its sidecar."""
+        """The name of the member's host or pod, according to its sidecar."""
         self.grace_until = NEVER if grace is None else now + grace
         self.heartbeats = Histogram()
         self.heartbeats_total = 0
@@ -105,29 +115,39 @@ class Member:
         self.probes: dict[ProbeKind, ProbeRecord] = {kind: ProbeRecord() for kind in ProbeKind}
         self.transitions: Counter[State] = Counter()
         self.removed = False
-        """Whether the cluster removed it while it was offline."""
+        """Whether the cluster removed the member while it was offline.
+
+        It is kept so that alerts can name it.
+        """
         self.abandoned = False
-        """Whether a recovery with ``peers.json`` removed it. Its old data can form a second cluster."""
+        """Whether a recovery with ``peers.json`` removed the member.
+
+        Its old data can form a second cluster.
+        """
         self.is_replaced = False
-        """Whether a voter has joined since it failed."""
+        """Whether a new voter has joined since this member failed."""
         self.knew_removal_at = NEVER
-        """After its removal: when its sidecar last reported that the server knows of it."""
+        """For a removed member: when its sidecar last reported that the server regards itself as removed."""
         self.port_answered = False
-        """Whether its Raft port has ever answered or closed a probe of any sidecar."""
+        """Whether the member's Raft port has ever answered or closed a probe of any sidecar."""
         self.has_sidecar = False
-        """Whether a sidecar of its own has ever reported."""
+        """Whether this sidecar has ever received a report from the member's own sidecar."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
-        """When it last became online after at least T in other states."""
+        """When the member last became online after at least T in other states."""
         self.moved_at = NEVER
-        """When it came back at a different IP address. A pod can do that before it is detected as down."""
+        """When the member came back at a different address.
+
+        A pod can do that before it is detected as down.
+        """
         self._left_at = NEVER
-        """When it last stopped being online."""
+        """When the member last stopped being online."""
         self._failures: deque[float] = deque(maxlen=_FLAPPING_SLOWLY)
-        """When it went offline, except for one stop in each maintenance."""
+        """The last times at which the member went offline, without the first stop in each maintenance."""
         self._failed_at = NEVER
+        """When the member last went offline, even in a maintenance."""
         self._maintenance: float | None = None
-        """The ``set_at`` of the maintenance in which it last went offline."""
+        """The ``set_at`` of the maintenance in which the member last went offline. None: there was none."""
         self.restored_contact_at = NEVER
         """The last contact before this sidecar restarted. It is shown, but not used as evidence."""
         self._reset(now, contact_at=NEVER)
@@ -140,57 +160,63 @@ class Member:
         self.log_at = NEVER
         """When ``last_log_index`` was reported."""
         self.log_changed_at = NEVER
-        """When this index was first reported."""
+        """When the present value of ``last_log_index`` was first reported."""
         self.log_grew_after = NEVER
-        """The last time at which its log is known to have been shorter."""
+        """When a lower ``last_log_index`` was last reported. So the member has stored entries since then."""
         self.is_log_relayed = False
         """Whether ``last_log_index`` comes from the leader's autopilot."""
         self.certificate_lifetime: float | None = None
         self.certificate_end: float | None = None
-        """When its certificate expires. None if it has none, or if it is unknown."""
+        """When the member's certificate expires. None if it has none, or if that is unknown."""
         self.evidence = MemberEvidence(
             armed_at=now,
             grace_until=self.grace_until,
             contact_at=contact_at,
             portless=is_portless(self.server.address),
         )
-        """What this sidecar knows by itself. :meth:`detect` adds the rest."""
+        """The input of the failure detector. :meth:`detect` completes it from the other sidecars' reports."""
         self.probe_sign: Sign | None = None
         """Why the last probe failed, if that is known."""
         self.other_id = ""
-        """The id of another node that answers at its address."""
+        """The id of a different node that answered the last probe of the member's address.
+
+        Otherwise empty.
+        """
         self.sidecar_at = NEVER
-        """The last report of the member's own sidecar."""
+        """When the member's own sidecar last returned a report."""
         self.has_silent_sidecar = False
-        """Whether that sidecar has reported before, and does not answer now."""
+        """Whether the member's own sidecar has reported before, but did not answer the last request."""
         self.answered_id = ""
         """The id in the answer to a probe, if the member is only known by its address."""
         self.own_log_at = NEVER
-        """When its own sidecar last knew ``last_log_index``."""
+        """When the member's own sidecar last read the log index from its node."""
         self.answered_at = NEVER
-        """The last answer to a probe of its Raft port."""
+        """When the member last answered a probe of its Raft port."""
         self.sealed_at = NEVER
-        """When its own sidecar last answered, without a report, that it is sealed."""
+        """When the member's sidecar, which has no report, last answered that its server is sealed."""
         self.not_joined_at = NEVER
-        """When its own sidecar last answered, without a report, that the server has no data."""
+        """When the member's sidecar, which has no report, last answered that its server has no data."""
         self.ended_at = NEVER
-        """When its own sidecar last saw that its process was gone. The probes of this one can miss that."""
+        """When the member's own sidecar last saw the process gone.
+
+        This sidecar's probes can miss a restart.
+        """
         self.heartbeat_failed_at = NEVER
-        """The first heartbeat of this leader that failed after the last contact of any sidecar."""
+        """While this node leads: its first failed heartbeat to the member since any sidecar had contact."""
         self._probe_failed = False
         self._connected_at = NEVER
         self._probed_log_at = self._refused_at = self._own_sidecar_contact_at = NEVER
         self._first_bad_answer_at = NEVER
 
     def move(self, server: Server, now: float) -> None:
-        """Reset the evidence because the address changed. A restored state is about the old address."""
+        """Give the member a new address, and reset the evidence and any restored state of the old address."""
         self.server, self.moved_at = server, now
         self._reset(now, self.evidence.contact_at)
         if self.detected.restored:
             self.detected = Detected.unknown(now)
 
     def is_flapping(self, now: float) -> bool:
-        """Return whether it keeps going offline."""
+        """Return whether the member keeps going offline: four times in 15 minutes, or five times in 45."""
         return self._flaps_quickly(now) or self._keeps_failing(_FLAPPING_SLOWLY, 3 * FLAPPING_SECONDS, now)
 
     def _flaps_quickly(self, now: float) -> bool:
@@ -200,7 +226,10 @@ class Member:
         return last - first < FLAPPING_SECONDS and now - last < FLAPPING_SECONDS / 3
 
     def fails_daily(self, now: float) -> bool:
-        """Return whether it went offline four times within a day, and the next failure is not overdue."""
+        """Return whether the member went offline four times within a day, and that series may still go on.
+
+        The series is over when the member has not failed for one and a half times its average interval.
+        """
         return self._keeps_failing(_FLAPPING, _DAY, now)
 
     def _keeps_failing(self, times: int, within: float, now: float) -> bool:
@@ -210,16 +239,23 @@ class Member:
         return last - first < within and now - last < 1.5 * (last - first) / (times - 1)
 
     def failed_since(self, at: float) -> bool:
-        """Return whether it went offline, closed its port, moved, or was new after the time ``at``."""
+        """Return whether the member may have restarted after the time ``at``.
+
+        That is the case if it went offline, refused a probe, changed its address, or was still new in the
+        cluster.
+        """
         return max((*self._failures, self._failed_at, self._refused_at, self.moved_at, self.grace_until)) > at
 
     def stops_since(self, at: float) -> int:
-        """Return how often it went offline after the time ``at``. It remembers the last five times."""
+        """Return how often the member went offline after the time ``at``.
+
+        Only the last five times are known.
+        """
         return sum(each > at for each in {*self._failures, self._failed_at})
 
     @property
     def first_failure_at(self) -> float:
-        """When the oldest of its last four failures began."""
+        """When the oldest of the member's last four failures began, or :data:`NEVER` without a failure."""
         return min(list(self._failures)[-_FLAPPING:], default=NEVER)
 
     def remember(self, now: float) -> RememberedMember:
@@ -240,9 +276,10 @@ class Member:
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
-        """Restore what was stored ``age`` seconds ago, unless there was a contact since the start.
+        """Restore the member from a record that was stored ``age`` seconds ago.
 
-        An offline member stays offline until new evidence contradicts it. All others are unknown until then.
+        A member that was offline stays offline until new evidence contradicts that, and any other member is
+        unknown. The stored state is ignored if this sidecar has already had contact with the member.
         """
         self.host_name = self.host_name or remembered.host_name
         self.has_sidecar |= remembered.has_sidecar
@@ -267,19 +304,26 @@ class Member:
 
     @property
     def was_never_reached(self) -> bool:
-        """Whether its probes have never got a connection, and its sidecar has never reported."""
+        """Whether the probes fail and have never connected, and the member's sidecar has never reported."""
         return (
             self._probe_failed and not self.port_answered and self._connected_at == self.sidecar_at == NEVER
         )
 
     def trust_silence(self) -> None:
-        """Record that its Raft port has answered. From now on, a probe without an answer counts."""
+        """Record that the member's Raft port has answered a probe, so that a later timeout counts against it.
+
+        Before that, a silent port may only be waiting for a request in a different protocol.
+        """
         if not self.port_answered:
             self.port_answered = True
             self.evidence.opaque_at = self.evidence.vouched_at = NEVER
 
     def rearm(self, now: float) -> None:
-        """Restart the time without contact: until now, the network of this node was the cause."""
+        """Start the member's time without contact again at ``now``, and forget the unanswered probes.
+
+        Call this after a pause of the sidecar or an isolation of its node, when silence was not the member's
+        fault.
+        """
         self.evidence.armed_at = now
         self.evidence.unanswered = 0
 
@@ -294,12 +338,12 @@ class Member:
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
     def add_failed_heartbeat(self, at: float) -> None:
-        """Record that a heartbeat of this node failed."""
+        """Record that a heartbeat from this node to the member failed. Only the first one in a row counts."""
         if not self._heartbeats_fail:
             self.heartbeat_failed_at = at
 
     def add_stranger(self) -> None:
-        """Record that a different server has its address, and discard the heartbeats from that address."""
+        """Record that a different server has the member's address, and discard the heartbeats from there."""
         self.evidence.path_proven = True
         self.evidence.heartbeat_at = self.evidence.vouched_at = self.evidence.opaque_at = NEVER
 
@@ -313,18 +357,23 @@ class Member:
             self.add_own_log(status.log_index, None, at)
 
     def add_disconnect(self, at: float) -> None:
-        """Record that the process of this node has closed its connection. With a port, the probes decide."""
+        """Record that this node's process has closed its connection to the sidecar.
+
+        This counts only for a member without a port. With a port, the probes show whether the process runs.
+        """
         if self.evidence.portless and self.evidence.disconnected_at == NEVER:
             self.evidence.disconnected_at = self._refused_at = at
 
     def add_main_loop(self, at: float) -> None:
-        """Record that its main loop worked at the time ``at``, according to telemetry or a new commit."""
+        """Record that the member's main loop worked at the time ``at``, as telemetry or a commit shows."""
         self.evidence.main_loop_at = max(self.evidence.main_loop_at, at)
 
     def add_log(self, last_log_index: int, at: float, *, is_relayed: bool = False) -> None:
-        """Add the last index of its log. It ``is_relayed`` if it comes from the leader's API.
+        """Record the member's last log index at the time ``at``, unless a newer reading is known.
 
-        The leader can count differently from the member, so a change of the source is no change of the log.
+        ``is_relayed`` means that the index comes from the leader's autopilot. The autopilot can count
+        differently from the member. So a different index from a different source does not count as a change
+        of the log.
         """
         if at < self.log_at:
             return
@@ -337,7 +386,7 @@ class Member:
         self.last_log_index, self.log_at, self.is_log_relayed = last_log_index, at, is_relayed
 
     def add_relayed_log(self, log: MemberLog, now: float, thresholds: Thresholds) -> None:
-        """Add what the leader's autopilot knows about its log, unless its own sidecar reports the log.
+        """Record the member's log index from the leader's autopilot, unless its own sidecar reports the log.
 
         An index that the autopilot only repeats shows that the log stands still. But if the member has
         restarted since the leader learned that index, it may have lost its data. The index then keeps its
@@ -353,15 +402,18 @@ class Member:
         self.add_log(index, at, is_relayed=True)
 
     def add_own_report(self, row: ReportedMember, at: float) -> None:
-        """Add what its own sidecar reported about it at the time ``at``, isolated or not."""
+        """Record the last contact of the member's own sidecar with it, from a report of the time ``at``.
+
+        This counts even if the member is isolated, when the rest of that report is not credible.
+        """
         if row.heartbeat is not None:
             self._own_sidecar_contact_at = max(self._own_sidecar_contact_at, at - row.heartbeat)
 
     def add_own_log(self, last_log_index: int, term: int | None, at: float) -> None:
-        """Add the last index of its log and its term, as the node itself reports them."""
+        """Record the last log index and the term that the member itself reported at the time ``at``."""
         if term is not None and at >= self.log_at:
             self.term, self.term_at = term, at
-        # Some nodes report only what is committed.
+        # Some nodes report only their commit index. That must not replace a higher index from a recent probe.
         if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
             self.add_log(last_log_index, at)
         self.own_log_at = max(self.own_log_at, at)
@@ -418,11 +470,14 @@ class Member:
         reporters_needed: int,
         maintenance: float | None = None,
     ) -> Transition | None:
-        """Update the detected state, and return the transition if the state changed.
+        """Run the failure detector for the member, and return the transition if its state has changed.
 
-        ``maintenance`` is the ``set_at`` of its present maintenance.
+        ``reports`` summarizes what the other sidecars report about the member. ``isolated`` and
+        ``reporters_needed`` are the fields of :class:`MemberEvidence`. ``maintenance`` is the ``set_at`` of
+        the member's present maintenance, or None.
         """
         known = self.evidence
+        # A gap in the reported contacts starts a new run, which a recovering member has to complete.
         heard_after = reports.reported_at - known.reported_at
         answered_after = reports.reported_main_loop_at - known.reported_main_loop_at
         if known.portless:
@@ -432,7 +487,8 @@ class Member:
         known.reported_at = max(known.reported_at, reports.reported_at)
         known.reported_main_loop_at = max(known.reported_main_loop_at, reports.reported_main_loop_at)
         if known.portless and not self._awaits(heartbeats):
-            known.contact_at = max(known.contact_at, known.reported_at)  # it has no other contact
+            # This sidecar can neither probe the member nor expect its heartbeats, so it adopts the reports.
+            known.contact_at = max(known.contact_at, known.reported_at)
         self.ended_at = max(self.ended_at, reports.reported_closed_at)
         self._end_stall()
         evidence = replace(
@@ -460,6 +516,7 @@ class Member:
         if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):  # still the same failure
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:
+            # The first stop in a maintenance is planned, and does not count as flapping. A second one does.
             if maintenance in {None, self._maintenance}:
                 self._failures.append(now)
             self._failed_at, self._maintenance = now, maintenance
@@ -470,9 +527,9 @@ class Member:
         return Transition(self.server, before, self.detected, evidence)
 
     def _end_stall(self) -> None:
-        """Forget that its main loop hung, if it has worked since, the log has changed, or the process is new.
+        """Forget a hung main loop if it has worked since, the log has changed, or the process has restarted.
 
-        Missing evidence ends no stall, and neither does a process that is only stopped.
+        Missing evidence does not end a stall. Neither does a process that has ended, until a new one answers.
         """
         known = self.evidence
         has_worked = max(self.main_loop_heard_at, self.log_changed_at) > known.stalled_since
@@ -484,12 +541,14 @@ class Member:
     def report(
         self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource, reported_at: float = NEVER
     ) -> ReportedMember | None:
-        """Return the direct evidence for the other sidecars, as ages.
+        """Return the member's row in this sidecar's report: the direct evidence, as ages.
 
-        ``reported_at`` is the last contact that the member's own sidecar reported. Sidecars that can't reach
-        its host learn it in this way. None if there is no evidence: without a probe or an expected heartbeat,
-        this sidecar can't confirm a failure. Evidence from before ``armed_at`` is not reported, because this
-        sidecar may have been paused since then, and does not know for how long.
+        Return None if this sidecar has neither a recent contact nor a failed attempt. Without a probe or an
+        expected heartbeat, its silence must not confirm a failure.
+
+        ``reported_at`` is the last contact that the member's own sidecar reported. The row passes it on to
+        sidecars that can't reach the member's host. Evidence from before ``armed_at`` is left out, because
+        this sidecar may have been paused since then, and does not know for how long.
         """
         known = self.evidence
         heard_at = max(known.heartbeat_at + heartbeats.lag, known.status_at, known.process_at, reported_at)
@@ -505,7 +564,7 @@ class Member:
             and now - max(heard_at, main_loop_at) >= thresholds.suspect_after
         ):
             return None
-        # The failure detector ignores the other refusals too: the probe may reach another process.
+        # Report only the refusals that count here too (Facts.port). Others may come from a different process.
         reliable = known.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
@@ -525,7 +584,10 @@ class Member:
         )
 
     def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
-        """Return the seconds for which the probes can't connect to its Raft port. None if they can."""
+        """Return the seconds for which the probes have failed to connect to the member.
+
+        None if they connect.
+        """
         seconds = max(now - max(self._connected_at, self.evidence.armed_at), 0.0)
         is_refused = self._refused_at > self._connected_at
         is_silent = self.evidence.unanswered > 0 and seconds >= thresholds.host_fresh
@@ -533,7 +595,10 @@ class Member:
 
     @property
     def never_connected(self) -> bool:
-        """Whether no probe has connected yet. A firewall may be meant to stop only the sidecar."""
+        """Whether no probe has ever connected to the member.
+
+        A firewall may then be blocking only the sidecar.
+        """
         return self._connected_at == NEVER
 
     def is_unreachable(self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource) -> bool:
@@ -546,13 +611,14 @@ class Member:
         )
 
     def would_hear(self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource) -> bool:
-        """Return whether this sidecar would get its heartbeats if its process ran."""
+        """Return whether this sidecar would see the member's heartbeats if its process were running."""
         return self._expects(heartbeats) and self.unconnected_for(thresholds, now) is None
 
     def may_be_succeeded(self, thresholds: Thresholds, at: float) -> bool:
-        """Return whether a heartbeat from an unnamed sender can be from the successor of this leader.
+        """Return whether this member, the last known leader, may have been replaced by the time ``at``.
 
-        Its heartbeats have paused long enough for an election, and its process does not answer.
+        Telemetry does not name the sender of a heartbeat. If this leader's heartbeats have paused for long
+        enough for an election, and its process answers no probe, a new heartbeat can be from its successor.
         """
         known = self.evidence
         paused = NEVER < known.heartbeat_at <= at - thresholds.heartbeat_timeout / 2
@@ -560,34 +626,38 @@ class Member:
 
     @property
     def main_loop_heard_at(self) -> float:
-        """The last answer of its main loop to any sidecar."""
+        """When any sidecar last had a sign of the member's main loop."""
         return max(self.evidence.main_loop_at, self.evidence.reported_main_loop_at)
 
     @property
     def heard_at(self) -> float:
-        """The last contact of any sidecar with its process."""
+        """When any sidecar last had contact with the member's process."""
         return max(self.evidence.contact_at, self.evidence.reported_at)
 
     @property
     def speaks_raft(self) -> bool:
-        """Whether a probe of its Raft port shows its main loop."""
+        """Whether the member's port answers the Raft probe, so that probes test its main loop."""
         known = self.evidence
         return self.port_answered and max(known.opaque_at, known.vouched_at, known.process_at) == NEVER
 
     def ignores_probe(self, thresholds: Thresholds) -> bool:
-        """Return whether its main loop has worked long after its host received the unanswered probe."""
+        """Return whether the member's port ignores the open probe, although its main loop works.
+
+        The host has received the probe, and other evidence shows that the main loop worked at least
+        ``suspect_after`` later. So the port probably speaks a different protocol.
+        """
         known = self.evidence
         worked_after = self.main_loop_heard_at - known.asked_at >= thresholds.suspect_after
         return worked_after and known.unanswered > 0 and known.host_at > known.asked_at
 
     @property
     def hangs(self) -> bool:
-        """Whether its process exists, but does not answer."""
+        """Whether the member's process exists, but either that process or its main loop does not answer."""
         return self.detected.reason in {Reason.PROCESS_SILENT, Reason.MAIN_LOOP_SILENT}
 
     @property
     def is_voter(self) -> bool:
-        """Whether it counts for the majority."""
+        """Whether the member is a voter in the Raft configuration. A removed member is not."""
         return self.server.suffrage is Suffrage.VOTER and not self.removed
 
     def contact_age(self, now: float) -> float | None:
@@ -595,15 +665,15 @@ class Member:
         return age(max(self.evidence.contact_at, self.restored_contact_at), now)
 
     def without_contact(self, now: float) -> float:
-        """Return the seconds since the last contact, or since the member is known."""
+        """Return the seconds since this sidecar last had contact with the member, or began to watch it."""
         return max(now - max(self.evidence.contact_at, self.evidence.armed_at), 0.0)
 
     def failed_for(self, now: float) -> float:
-        """Return the seconds since the last contact or the last change of its state, whichever is longer."""
+        """Return the seconds since the member's last contact or last state change, whichever is longer."""
         return max(self.without_contact(now), now - self.detected.since)
 
     def has_failed(self, thresholds: Thresholds, now: float) -> bool:
-        """Return whether it has failed for a while.
+        """Return whether the member is neither online nor unknown, and has failed for ``suspect_after``.
 
         The delay excludes a server that leaves gracefully: it stops just before the sidecar sees its removal.
         """
@@ -612,7 +682,7 @@ class Member:
 
     @property
     def is_probed(self) -> bool:
-        """Whether this sidecar probes its Raft port."""
+        """Whether this sidecar has ever probed the member's Raft port."""
         return any(self.probes[kind].total for kind in ProbeKind if kind is not ProbeKind.SIDECAR)
 
     @property
@@ -626,16 +696,25 @@ class Member:
 
     @property
     def _is_own_fault(self) -> bool:
-        """Whether it is this node, has no port, and is silent or gone. No other sidecar can see why."""
+        """Whether the member is this node, has no port, and is suspect, stalled or offline.
+
+        Only this sidecar can then see whether the process has ended or is frozen, so it reports that.
+        """
         known = self.evidence
         is_own = known.portless and max(known.status_at, known.disconnected_at) > NEVER
         return is_own and self.detected.state in {State.SUSPECT, State.STALLED, State.OFFLINE}
 
     def _expects(self, heartbeats: HeartbeatSource) -> bool:
+        """Return whether the member has had heartbeats with this node, and their source would report more."""
         return heartbeats.up and self.evidence.heartbeat_at > NEVER
 
     def _awaited_since(self, heartbeats: HeartbeatSource) -> float:
-        """Return since when it must answer the heartbeats of this node, even if it has never done so."""
+        """Return since when a member without a port must answer this node's heartbeats, or :data:`NEVER`.
+
+        A new leader expects an answer even from a member that has never given one. But it first needs a sign
+        that the source reports heartbeats at all: an answer from any member, or a failed heartbeat to this
+        one.
+        """
         if not self.evidence.portless or self.evidence.status_at > NEVER:
             return NEVER
         if heartbeats.leads_since > NEVER:
@@ -684,8 +763,9 @@ class Member:
                 elif known.unanswered == 1:
                     known.asked_at = at  # not connected: the host has to answer after this
                 if result.host_age is not None:
-                    # The connection succeeded, so the port is open. A busy main loop doesn't end the run of
-                    # heartbeats either. If the process hangs, the heartbeats stop by themselves.
+                    # The connection succeeded, so the port is open. The run of contacts goes on too, because
+                    # a node with a busy main loop still answers heartbeats. If the whole process hangs, the
+                    # heartbeats stop, and that ends the run.
                     self._reset_refusals()
                     return
             case Outcome.BAD_ANSWER:
@@ -710,9 +790,10 @@ class Member:
             known.run_first_at = NEVER
 
     def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
-        """Add that a process closed a probe without an answer. Return whether this is a contact.
+        """Record that a process closed a probe without an answer. Return whether that is a contact.
 
-        It counts as one if its own sidecar, or any other, has had contact with the member lately.
+        The process can be the member behind TLS, or a proxy in front of a dead member. So it counts only if
+        other evidence shows that the member has run within ``gone_after``, and since the last refusal.
         """
         known = self.evidence
         alive_at = max(known.reported_at, known.status_at, self._own_sidecar_contact_at)
@@ -728,10 +809,12 @@ class Member:
         return True
 
     def _add_process_contact(self, at: float, thresholds: Thresholds, *, forgeable: bool) -> None:
-        """Add a contact that was not a probe.
+        """Record a contact that was not a probe: a heartbeat, or a status of this node.
 
-        If it is clearly newer than a refusal, the probe reaches another process than this member. Reports of
-        heartbeats arrive late, so "clearly newer" is half a ``refusal_span``.
+        A contact that is clearly newer than a refusal cancels the refusals, because something else must have
+        refused the probe, such as a firewall. Heartbeats are reported late, so "clearly newer" means by half
+        a ``refusal_span``. A ``forgeable`` contact can't cancel the refusals of a port that is known to be
+        the member's.
         """
         known = self.evidence
         contradicts = not (forgeable and known.is_own_port)

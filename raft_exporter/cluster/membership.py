@@ -1,4 +1,7 @@
-"""The members of the cluster: who joins, who leaves, and who is restored after a restart of the sidecar."""
+"""The members of the cluster: who joins, who leaves, and who is restored after a restart of the sidecar.
+
+``ClusterState`` decides which list of servers applies, and calls :meth:`Members.change` with it.
+"""
 
 from __future__ import annotations
 
@@ -20,8 +23,9 @@ from raft_exporter.cluster.thresholds import Thresholds
 class Members(dict[str, Member]):
     """The members by id.
 
-    A member that was offline when the cluster removed it stays while its seat is vacant: Consul's autopilot
-    removes a dead server within seconds. When a member leaves or moves, the ``reports`` about it go too.
+    A voter that was down when the cluster removed it stays here, marked as ``removed``, while its seat in the
+    roster is vacant. Consul's autopilot removes a dead server within seconds, and no alert could name it
+    otherwise. When a member leaves or changes its address, what the ``reports`` say about it is dropped.
     """
 
     def __init__(self, reports: Reports) -> None:
@@ -41,7 +45,7 @@ class Members(dict[str, Member]):
 
     @property
     def remembered(self) -> tuple[Server, ...]:
-        """The members before the restart of this sidecar."""
+        """The members that were stored before this sidecar restarted."""
         return tuple(member.server for member in self._remembered.values())
 
     @property
@@ -50,7 +54,10 @@ class Members(dict[str, Member]):
         return {peer: member.host_name for peer, member in self.items() if member.host_name}
 
     def add_host_names(self, reporter: str, names: Mapping[str, str]) -> None:
-        """Add the host names that a sidecar knows. Only a member's own sidecar can change a known one."""
+        """Add the host names from the sidecar of ``reporter``.
+
+        Only a member's own sidecar can change a name.
+        """
         for peer, name in names.items():
             member = self.get(peer)
             if member and name not in {"", member.host_name} and (peer == reporter or not member.host_name):
@@ -65,13 +72,19 @@ class Members(dict[str, Member]):
                 self._update_names()
 
     def add_replacements(self, signs: Sequence[tuple[str, str]]) -> None:
-        """Learn from another sidecar which offline members were replaced. That of the new host can't know."""
+        """Mark the offline members that another sidecar reports as replaced.
+
+        The sidecar on the replacement's host has started too late to see the new voter join.
+        """
         for peer, sign in signs:
             if sign == Sign.REPLACED and peer in self:
                 self[peer].is_replaced |= self[peer].detected.state is State.OFFLINE
 
     def restore(self, memory: Memory, age: float, now: float) -> None:
-        """Restore the members that were stored ``age`` seconds ago, now or when they join later."""
+        """Restore the members that were stored ``age`` seconds ago.
+
+        One that is added later is restored then.
+        """
         self._remembered = {member.server.id: member for member in memory.members}
         self._remembered_at = now - age
         for member in self.values():
@@ -96,10 +109,12 @@ class Members(dict[str, Member]):
     ) -> None:
         """Add and remove members so that they match ``servers``. ``own`` is the id of this node.
 
-        ``grace`` is the time in seconds that a new member has to start. None means that the members did not
-        just join: this sidecar only learns who they are. The sidecar reaches the ``configured`` members at an
-        address of its own configuration, whatever Raft's is. The members in ``left`` may have stopped only
-        after their removal.
+        - ``grace`` is the time in seconds that a new member has to start. None means that the members have
+          not just joined: this sidecar is only learning who they are.
+        - ``configured`` are the members whose address is in the sidecar's own configuration. They keep their
+          evidence if their Raft address changes.
+        - ``left`` are the members that may have stopped only after their removal. They have left on purpose,
+          so they are not kept as failed.
         """
         wanted = {server.id: self.named(server) for server in servers}
         voters_before = self.voters
@@ -114,6 +129,7 @@ class Members(dict[str, Member]):
                 self._reports.forget(peer)
             else:
                 self[peer].server = server
+        # A new voter has joined. It may replace any voter that is down at this moment.
         if grace is not None and not set(voters_before).issuperset(self.voters):
             for voter in voters_before:
                 voter.is_replaced |= voter.has_failed(thresholds, now)
@@ -153,7 +169,7 @@ class Members(dict[str, Member]):
                     self._forget(peer)
 
     def _was_cut_off(self, member: Member, wanted: Mapping[str, Server]) -> bool:
-        """Return whether a member is unknown because this node reached no majority."""
+        """Return whether a member's state is unknown only because this node is, or was, isolated."""
         if any(server.address == member.server.address for server in wanted.values()):
             return False  # only its id has changed, for example because the sidecar got a token
         stored = self._remembered.get(member.server.id) if member.evidence.contact_at == NEVER else None
@@ -162,7 +178,10 @@ class Members(dict[str, Member]):
         )
 
     def successor(self, peer: str) -> Member | None:
-        """Return the member that has the address of the removed member ``peer``, as after a wipe."""
+        """Return the present member at the address of the removed member ``peer``, or None.
+
+        A server that loses its data can rejoin at the same address with a new id.
+        """
         old = self[peer]
         same = (member for member in self.values() if member.server.address == old.server.address)
         return next((member for member in same if not member.removed), None) if old.removed else None
@@ -182,9 +201,9 @@ class Members(dict[str, Member]):
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]
 
     def drop_removed(self, roster: Roster) -> None:
-        """Drop each removed member that has no seat in the roster, or that is online again.
+        """Forget each removed member whose seat is filled, or that is online again.
 
-        One without which the cluster was recovered stays even then: it can form a second cluster.
+        An ``abandoned`` member stays even if it is online, because its old data can form a second cluster.
         """
         for peer, member in list(self.items()):
             is_back = member.detected.state is State.ONLINE and not member.abandoned
@@ -198,7 +217,7 @@ class Members(dict[str, Member]):
         self.names = short_names(present, removed, self.host_names)
 
     def named(self, server: Server) -> Server:
-        """Return the server with the name that is known for its id, if it has none."""
+        """Return ``server`` with a name: its own, or else the one that is already known for its id."""
         known = self.get(server.id) or self._remembered.get(server.id)
         return server if server.name or known is None else replace(server, name=known.server.name)
 

@@ -1,4 +1,8 @@
-"""The overrides that only other sidecars have. Here, they mute a member, but do not change its state."""
+"""Mutes: the overrides that another sidecar has, but that this sidecar has not accepted as its own.
+
+Sidecars share overrides only if they have the same operators' token. Otherwise, a report just lists the muted
+members. Such a mute silences the member's alerts here too, but does not change the state that is shown.
+"""
 
 from __future__ import annotations
 
@@ -12,22 +16,25 @@ from raft_exporter.cluster.override import IGNORE, Override
 
 
 class Mute(Struct, frozen=True):
-    """An override of the sidecar of ``holder``."""
+    """An override that was set at another sidecar. ``holder`` is the id of that sidecar's node."""
 
     holder: str
     override: ReportedOverride
     until: float
-    """The observed time at which it expires. In the stored state, this is the number of seconds left."""
+    """The observed time at which the mute expires. In the database, this is the number of seconds left."""
     finished: bool = False
-    """Its maintenance is over, although its holder still reports it."""
+    """The override is a maintenance whose restart is over, although the holder still reports it."""
 
     @property
     def author(self) -> str:
-        """Who has set it. Not each report says that."""
+        """The operator who set the override, or a placeholder if the report does not name one."""
         return self.override.author or "an operator"
 
     def as_override(self, now: float, wall: float) -> Override:
-        """Return how it applies at the observed time ``now``, which is the Unix time ``wall``."""
+        """Return the mute as an override that only mutes.
+
+        ``wall`` is the Unix time of the observed ``now``.
+        """
         return Override(
             set_at=self.override.set_at,
             node=self.holder,
@@ -41,7 +48,10 @@ class Mute(Struct, frozen=True):
 
 
 class Mutes:
-    """The mutes in the last report of each sidecar. They outlast that report: its host may be off."""
+    """The mutes from the last report of each other sidecar.
+
+    A mute lasts until it expires, even if no further report arrives: its holder's host may be powered off.
+    """
 
     def __init__(self) -> None:
         self._mutes: list[Mute] = []
@@ -67,7 +77,7 @@ class Mutes:
         return [mute for mute in self._mutes if now < mute.until and not mute.finished]
 
     def finish(self, maintenances: Collection[tuple[str, float]]) -> None:
-        """End the mutes with these members and ``set_at``."""
+        """End the mutes of the maintenances that are over. Each is given as its member and its ``set_at``."""
         self._mutes = [
             replace(mute, finished=True)
             if (mute.override.peer, mute.override.set_at) in maintenances

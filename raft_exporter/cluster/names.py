@@ -18,10 +18,13 @@ _UUID: Final = re.compile(r"\w{8}(-\w{4}){3}-\w{12}")
 def short_names(
     servers: Sequence[Server], removed: Sequence[Server], host_names: Mapping[str, str]
 ) -> dict[str, str]:
-    """Return the name of each member, by id: the first of its :func:`spellings` that fits no other member.
+    """Return the short name of each member, by id: the first of its :func:`spellings` that is unique.
 
-    A ``removed`` member never takes the name from its replacement. Its host still counts, so that a removal
-    does not rename the others: a new name would send their alerts again.
+    ``servers`` are the present members, and ``removed`` those that are still shown after their removal. If a
+    removed member has the same name as its replacement, it becomes ``NAME-old``.
+
+    The hosts of removed members still count when deciding whether a host name is unique. Otherwise, a removal
+    could rename other members, and their alerts would be sent again.
     """
     members_at = Counter(host_of(server.address) for server in servers)
     named_hosts = {(host_names.get(server.id), host_of(server.address)) for server in (*servers, *removed)}

@@ -1,4 +1,8 @@
-"""The node beside this sidecar, as it reports itself."""
+"""What the node beside this sidecar reports about itself: its id, role, leader and telemetry.
+
+``ClusterState`` updates this record from the evidence. The node is usually also a ``Member``, which has the
+evidence for the failure detector.
+"""
 
 from __future__ import annotations
 
@@ -17,14 +21,19 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.states import NEVER
 
 _MIN_PAUSE: Final = 3.0
-"""Seconds without telemetry of the main loop that are abnormal while the node leads or has a leader.
+"""Seconds for which a signal of the node must be missing before that counts as evidence.
 
-With a long HeartbeatTimeout, an idle leader can pause for half of it.
+This applies to the signs of the main loop, the contact with the leader, and the API and telemetry of an ended
+process. The limit for the main loop grows with a long HeartbeatTimeout, because an idle leader can pause for
+half of it.
 """
 _SAMPLE_VALID: Final = 15.0
-"""Seconds for which the samples of a timer describe the present: until the next scrape."""
+"""Seconds for which the latest samples of a timer stay valid, so that the next scrape gets them."""
 _STEP_DOWN: Final = 10.0
-"""Seconds within which a server that steps down names its successor."""
+"""Seconds within which a leader that steps down names its successor.
+
+A new term and a new leader id within this time count as one leader change.
+"""
 
 
 @dataclass(slots=True)
@@ -36,29 +45,33 @@ class Node:
     left_address: str = ""
     """The address at which the node still runs, after the Raft configuration gave its id a different one."""
     introduced_at: float = NEVER
-    """When a source last reported the id. The observer does so when it connects."""
+    """When a source last reported the node's id. The observer reports it each time it connects."""
     status: NodeStatus | None = None
     status_at: float = NEVER
     sealed_at: float = NEVER
     """When the node last reported that it is sealed."""
     closed_since: float | None = None
-    """Since when the port of its API is closed, after the node had answered there."""
+    """Since when the node's API port refuses connections, after it had answered before. None: it does not."""
     opinion: ServerOpinion = field(default_factory=ServerOpinion)
     committed_at: float = NEVER
-    """When its commit index last grew."""
+    """When the node's commit index last grew."""
     previous_commit_at: float = NEVER
-    """When it grew before that."""
+    """When the commit index grew the time before ``committed_at``."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
     main_loop_seen_at: float = NEVER
-    """The last sign of the main loop that has an exact time. A counter over an interval has none."""
+    """The last sign of the main loop with an exact time. A count over a 10 s interval does not set it."""
     snapshot: tuple[float, float] = (NEVER, NEVER)
-    """When the telemetry last showed that it installs a snapshot, and when the next sign of that is due."""
+    """Whether the node installs a snapshot, according to its telemetry, as two times.
+
+    The first is the last sign of the main loop. The second is until when the node counts as installing a
+    snapshot without a further sign, or :data:`NEVER` if it installs none.
+    """
     requested_at: float = NEVER
-    """When the result of a request to the leader was last known."""
+    """When a source last reported whether this node, as the leader, serves API requests."""
     unserved_since: float | None = None
-    """Since when the leader has answered no request that needs the whole server."""
+    """Since when this node, as the leader, has served no API request (``RequestServed``). None: it serves."""
     role: Role = Role.UNKNOWN
     leader_id: str = ""
     leader_address: str = ""
@@ -68,13 +81,13 @@ class Node:
     leader_contact_at: float = NEVER
     """The last contact with the known leader. If the node leads: the last time its main loop answered."""
     had_leader_at: float = NEVER
-    """When its status last named a leader, so that its Raft configuration was current."""
+    """When the node's status last named a leader. Until then, its Raft configuration was current."""
     led_at: float = NEVER
-    """When it last reported that it leads."""
+    """When the node last reported that it leads."""
     leader_heartbeat_at: float = NEVER
     """The last heartbeat from a leader in the telemetry, which does not name the leader."""
     all_follow_since: float | None = None
-    """Since when all voters that run report that they do not lead."""
+    """Since when all running voters report that they do not lead. None if any voter may lead."""
     leader_changes_total: int = 0
     elections_total: int = 0
     timers: dict[Timer, tuple[int, float]] = field(default_factory=dict)
@@ -87,7 +100,7 @@ class Node:
     _former_leader_id: str = ""
     _last_leader_term: int | None = None
     _new_term_at: float = NEVER
-    """When the last leader was last reported with a new term."""
+    """When the term last changed while the node still named the same leader."""
 
     @property
     def introduced(self) -> bool:
@@ -95,10 +108,11 @@ class Node:
         return self.introduced_at > NEVER
 
     def main_loop_stopped(self, heartbeat_timeout: float, now: float, *, others: int) -> bool:
-        """Return whether the telemetry continues without a sign of the main loop, although it had some.
+        """Return whether the node's telemetry continues, but has stopped showing that the main loop works.
 
-        Without a leader, the main loop of a healthy follower can pause until the next election. So only the
-        time until the last contact with the leader counts.
+        ``others`` is the number of other members. The result is false if the telemetry has never shown the
+        main loop. Without a leader, the main loop of a healthy follower can pause until the next election. So
+        for a follower, only the time until its last contact with the leader counts.
         """
         leads = self.role is Role.LEADER
         heard_at = max(self.leader_heartbeat_at, self.leader_contact_at)
@@ -110,7 +124,10 @@ class Node:
         return until - self.main_loop_at >= max(_MIN_PAUSE, longest)
 
     def has_ended(self, now: float) -> bool:
-        """Return whether its process has ended, whatever answers at its Raft port."""
+        """Return whether the node's process has ended: its API port is closed, and it sends no telemetry.
+
+        The Raft port does not count here, because a proxy can keep accepting its connections.
+        """
         if self.closed_since is None:
             return False
         return min(now - self.closed_since, now - self.telemetry_at) >= _MIN_PAUSE
@@ -124,7 +141,7 @@ class Node:
             self.led_at = at
 
     def add_opinion(self, opinion: ServerOpinion, _: float) -> None:
-        """Replace what the server knows besides Raft."""
+        """Replace the last :class:`ServerOpinion` of the node."""
         self.opinion = opinion
 
     def add_telemetry(self, heard: TelemetryHeard, now: float) -> None:
@@ -144,25 +161,29 @@ class Node:
         return mean if now - at < _SAMPLE_VALID else None
 
     def add_request(self, request: RequestServed, now: float) -> None:
-        """Add the result of a request to the leader."""
+        """Record whether this node, as the leader, has served an API request."""
         self.requested_at = now
         self.unserved_since = None if request.served else now - request.age - request.waiting
 
     @property
     def has_leader(self) -> bool:
-        """Whether its last status or observation named a leader."""
+        """Whether the node's last status or observation named a leader."""
         return bool(self.leader_id or self.leader_address)
 
     @property
     def is_standby(self) -> bool:
-        """Whether its last status said that it serves no writes by itself, whatever its Raft role is."""
+        """Whether the node's server is a standby.
+
+        A standby serves no writes itself, even if its Raft leads.
+        """
         return self.status is not None and self.status.standby
 
     @property
     def finds_no_active(self) -> bool:
-        """Whether it is a standby that reaches no active server.
+        """Whether the node's server is a standby that reaches no active server.
 
-        It can still get heartbeats, from a Raft leader that fails to become active. They serve no client.
+        The node can still get heartbeats from a Raft leader that fails to become active. Such a leader serves
+        no client, so its heartbeats do not count.
         """
         return self.status is not None and self.status.standby and self.status.leader_id == ""
 
@@ -172,7 +193,11 @@ class Node:
         return self._last_leader_term
 
     def leader_before(self, at: float) -> str:
-        """Return the id of the last known leader, or that of the one before if it is newer than ``at``."""
+        """Return the id of the member that led at the time ``at``, as far as the last two leaders show.
+
+        That is the previous leader if the present one took over after ``at``, and otherwise the last known
+        one.
+        """
         return self._former_leader_id if self.leader_id and self.leader_since > at else self._last_leader_id
 
     def set_all_follow(self, all_follow: bool, now: float) -> None:
@@ -195,7 +220,8 @@ class Node:
     def set_leader(self, leader_id: str, address: str, at: float, term: int | None = None) -> bool:
         """Set the leader, with an empty id for none, and return whether it changed."""
         if leader_id and address and self._last_leader_id == address:
-            self._last_leader_id = leader_id  # its address has stood for its unknown id
+            # The leader was known only by its address. Learning its id is not a leader change.
+            self._last_leader_id = leader_id
         self.leader_address = address
         self.leader_reported_at = max(self.leader_reported_at, at)
         if leader_id and leader_id != self._last_leader_id:
@@ -209,7 +235,10 @@ class Node:
         return True
 
     def _count_leader_change(self, leader_id: str, term: int | None, at: float) -> None:
-        """Count a new leader, or a new term of the same one, but not a lost contact that is restored."""
+        """Count a new leader, or a new term of the same leader.
+
+        Regaining contact with a leader is no change.
+        """
         same_id = leader_id == self._last_leader_id
         if term is None or self._last_leader_term is None:
             # An active Vault that steps down has the new term before it names the new leader.

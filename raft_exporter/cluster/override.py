@@ -1,6 +1,7 @@
 """Overrides: an operator sets the state that is shown for a member, or mutes its alerts.
 
-Times are Unix times in seconds.
+``storage`` keeps the overrides, and the sidecars exchange them in their reports. A maintenance is an override
+that ends after one restart. Unlike elsewhere in ``cluster``, times are Unix times in seconds.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.states import State
 
 IGNORE: Final = "ignore"
-"""Not a state: the detected state is shown, but the member raises no alert."""
+"""The value of an override that only mutes: the detected state is shown, but the member raises no alert."""
 
 FORCED: Final = (*(str(state) for state in State), IGNORE)
 """The possible values of an override."""
@@ -39,34 +40,39 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
     reason: str
     peer: str
     until_online: bool = False
-    """It ends when the member was down and is online again."""
+    """The override is a maintenance: it ends when the member has been down and is online again."""
     ends_at: float | None = None
-    """Another end, because a clock was wrong. 0 if it has ended. It is never sent."""
+    """This sidecar's own end time for the override, which corrects ``expires_at`` after a wrong clock.
+
+    It is 0 if the override has ended, and None without a correction. Reports never contain it.
+    """
 
     @property
     def shared(self) -> Override:
-        """The override as all sidecars have it."""
+        """The override without this sidecar's own ``ends_at``, so that it is equal at all sidecars."""
         return self if self.ends_at is None else replace(self, ends_at=None)
 
     @property
     def end(self) -> float:
-        """When it ends, by the clock of this sidecar. Only a maintenance can end after ``expires_at``."""
+        """The Unix time at which the override ends here. Only a maintenance can end after ``expires_at``."""
         if self.ends_at is None:
             return self.expires_at
         return self.ends_at if self.until_online else min(self.expires_at, self.ends_at)
 
     @property
     def cleared(self) -> bool:
-        """Whether it is a tombstone."""
+        """Whether this entry is a tombstone, which only clears the member's previous override."""
         return not self.state
 
     def as_sent(self, wall: float) -> Override:
-        """Return it for the other sidecars. Once it has ended, one with a slower clock must not start it.
+        """Return the override as it goes into the report at the Unix time ``wall``.
 
-        The tombstone replaces older overrides, but not this one where it is still active.
+        An override that has ended is sent as a tombstone, so that a sidecar with a slower clock does not
+        start it. That tombstone replaces older overrides, but not this override at a sidecar where it is
+        still active.
         """
         return self.shared if self.is_active(wall) else replace(self.shared, state="", expires_at=self.set_at)
 
     def is_active(self, wall: float) -> bool:
-        """Return whether it is active at the Unix time ``wall``."""
+        """Return whether the override is in effect at the Unix time ``wall``."""
         return bool(self.state) and wall < self.end

@@ -1,7 +1,10 @@
-"""The numbers of a member that the views show. A number is None if it has outlived its source.
+"""The figures about a member that the views show, such as its term and its log index.
 
-The failure detector keeps old evidence, and knows its age. A reader does not know it. So a number counts only
-if it is about as new as the last contact: that of a dead member stays, that of a running one ends.
+The cluster state keeps a figure after its source has stopped, and the failure detector knows its age. A
+person who reads a dashboard does not. So these functions return None for an outdated figure.
+
+For most figures, "outdated" means much older than the last contact with the member. So a dead member keeps
+its last figures, whereas a running member loses those whose source has stopped.
 """
 
 from __future__ import annotations
@@ -14,27 +17,34 @@ from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
 from raft_exporter.cluster.states import NEVER
 
 _LOG_GAP: Final = 15.0
+"""Seconds after which a log index is outdated: the longest normal gap in the autopilot's figures."""
 _MAIN_LOOP_GAP: Final = 22.0
-"""The longest gaps of a source that works, in seconds: the autopilot, and two intervals of the metrics."""
+"""Seconds after which a sign of the main loop is outdated: just over two metrics intervals of 10 s."""
 
 
 def term(state: ClusterState, member: Member, at: float) -> int | None:
-    """Return the term that a member had at the time ``at``."""
+    """Return the term that a member had at the time ``at``, or None if the known term is outdated."""
     if member.term is None or at - member.term_at >= state.thresholds.gone_after:
         return None
     leader = state.members.get(state.node.leader_id)
-    # A follower has the term of its leader. A gauge of its telemetry can be older.
+    # A follower has its leader's term. A lower one comes from a telemetry gauge that is not up to date.
     follows = member is state.own and state.node.role is Role.FOLLOWER
     return None if follows and leader and (leader.term or 0) > member.term else member.term
 
 
 def last_log_index(member: Member, at: float) -> int | None:
-    """Return the last index that a member had at the time ``at``. A leader reports 0 if it knows none."""
+    """Return the last log index that a member had at the time ``at``, or None if the known one is outdated.
+
+    An index of 0 is unknown too: the leader reports 0 for a member whose index it has not learned.
+    """
     return member.last_log_index or None if at - member.log_at < _LOG_GAP else None
 
 
 def main_loop_silence(member: Member, now: float) -> float | None:
-    """Return the seconds since the last sign of its main loop, or since the probes began to ask it."""
+    """Return the seconds since the last sign of a member's main loop, or None if no source shows that.
+
+    If the main loop has never answered a Raft probe, the time runs since this sidecar began to probe it.
+    """
     known = member.evidence
     is_silent = member.hangs or known.unanswered > 0
     if known.main_loop_at > NEVER:
@@ -45,20 +55,26 @@ def main_loop_silence(member: Member, now: float) -> float | None:
 
 
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:
-    """Return the seconds since the last heartbeat between this node and a member."""
+    """Return the seconds since the last heartbeat between this node and a member.
+
+    Return None if there was none, or if the source of the heartbeats has stopped while the member still runs.
+    """
     at = member.evidence.heartbeat_at
     is_current = state.heartbeat_source(now).up or member.heard_at - at < _election_time(state)
     return age(at, now) if is_current else None
 
 
 def leader_silence(state: ClusterState, now: float) -> float | None:
-    """Return the seconds since the last contact with the leader. If the node leads: with its main loop.
+    """Return the seconds since this node's last contact with the leader, or None if that is unknown.
 
-    A leader whose disk hangs still reports that it leads, so its own status proves nothing.
+    If the node itself leads, return the seconds since the last sign of its main loop. A leader whose disk
+    hangs still reports that it leads, so its own status proves nothing.
     """
     node, own, status = state.node, state.own, state.recent_status(now)
     if node.role is Role.LEADER:
         return main_loop_silence(own, now) if own and own.evidence.main_loop_at > NEVER else None
+    # had_leader_at is the last time at which the node may have had a leader without a source reporting the
+    # contact. If that is much later than the last known contact, that contact is outdated.
     if status is None:
         had_leader_at = own.heard_at if own and not own.hangs else NEVER
     elif status.last_contact is not None and node.has_leader:

@@ -1,4 +1,7 @@
-"""How well a member has answered in the last minutes. No state depends on it."""
+"""How many probes of a member were answered, late or failed in the last minutes.
+
+``member.py`` adds each probe, and the views show the counts. No member's state depends on them.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +13,10 @@ from msgspec import Struct
 
 MINUTES: Final = 3
 LATE: Final = 0.1
-"""Seconds by which a late answer is slower than the fastest one. TCP needs twice that for a lost packet."""
+"""Seconds by which an answer must be slower than the fastest one to count as late.
+
+TCP takes twice that long to resend a lost packet, so each lost packet makes an answer late.
+"""
 
 _UNUSUAL_SHARE: Final = 0.1
 _UNUSUAL_COUNT: Final = 5
@@ -55,7 +61,7 @@ class RecentProbes:
         counts.seconds += round_trip
 
     def counts(self, now: float) -> ProbeCounts:
-        """Return the sum of the last minutes."""
+        """Return the counts of the last :data:`MINUTES` minutes, added up."""
         recent = [counts for began, counts in self._minutes if now - began < 60 * MINUTES]
         return ProbeCounts(
             answered=sum(each.answered for each in recent),

@@ -1,4 +1,9 @@
-"""The reports of the other sidecars: indirect evidence about the members."""
+"""The reports of the other sidecars: indirect evidence about the members.
+
+One sidecar alone can't tell a dead member from a broken link to it. :class:`Reports` keeps the latest report
+of each other sidecar, and :func:`summarize` reduces them to the failure detector's input for one member.
+``health`` reads the same reports for its votes.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +17,10 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
 
 MAX_REPORTERS: Final = 8
-"""The number of other sidecars whose reports are used. In a larger cluster, all would cost too much."""
+"""The most other sidecars whose reports one sidecar fetches.
+
+Without a limit, the number of requests would grow with the square of the cluster's size.
+"""
 
 
 class ReportedContact(Struct, frozen=True):
@@ -36,7 +44,11 @@ class ReportedContact(Struct, frozen=True):
 
 
 class ReceivedReport(Struct, frozen=True):
-    """The latest report of one sidecar, created at ``at``, with times in place of ages."""
+    """The latest report of one sidecar, which was created at the observed time ``at``.
+
+    ``members`` has the report's rows by member id, with observed times in place of ages. ``assessment`` is
+    empty if the report has none.
+    """
 
     report: Report
     at: float
@@ -45,12 +57,12 @@ class ReceivedReport(Struct, frozen=True):
 
     @property
     def leader(self) -> str:
-        """The leader that this sidecar names, or an empty text."""
+        """The id of the leader that the reporter names, or an empty text."""
         return self.report.reporter if self.report.leads else self.assessment.leader
 
     @property
     def denies_leading(self) -> bool:
-        """Whether that node is known not to lead. Some servers report a missing leader, but no role."""
+        """Whether the reporter's node is known not to lead: it reports another role, or no leader."""
         return self.report.follows or self.assessment.leaderless
 
     @classmethod
@@ -113,7 +125,11 @@ class Reports:
         }
 
     def own_report(self, peer: str, thresholds: Thresholds, now: float) -> ReceivedReport | None:
-        """Return the recent report of a member's own sidecar. It knows its node also when isolated."""
+        """Return the report of a member's own sidecar, or None if it is older than ``suspect_after``.
+
+        The report need not be credible: a sidecar knows the state of its own node even if that node is
+        isolated.
+        """
         received = self._latest.get(peer)
         return received if received is not None and now - received.at < thresholds.suspect_after else None
 
@@ -128,13 +144,19 @@ class Reports:
 
 
 def is_watched(peer: str, credible: dict[str, ReceivedReport]) -> bool:
-    """Return whether a reporter would hear a process whose main loop hangs: its own, or the leader's."""
+    """Return whether a reporter would have contact with ``peer``'s process even while its main loop hangs.
+
+    Only two sidecars can: the member's own, and the leader's if it can connect to the member.
+    """
     of_leaders = (received.members.get(peer) for received in credible.values() if received.report.leads)
     return peer in credible or any(contact and contact.unconnected is None for contact in of_leaders)
 
 
 def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
-    """Return whether a member has been stalled at another sidecar for longer than a frozen process can be."""
+    """Return whether the check ``peer_stalled`` fires for ``peer`` at another sidecar.
+
+    A frozen process is offline before that check fires. So this shows that only the main loop hangs.
+    """
     return any(("peer_stalled", peer) in received.report.checks for received in credible.values())
 
 
@@ -145,7 +167,8 @@ def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresh
     """
     reported_at = reported_main_loop_at = reported_host_at = unanswered_at = closed_at = NEVER
     silent, missing = 0, False
-    # A report only confirms the silence until it was written: its sidecar may be unreachable since then.
+    # A report confirms a member's silence only up to the time at which it was written. So the silence is
+    # measured until then, and not until now: the reporter may have been unreachable since.
     needed = thresholds.gone_after - thresholds.unit
     for reporter, received in credible.items():
         contact = received.members.get(peer)

@@ -1,6 +1,8 @@
-"""Who should be a voter: the size of the cluster, and its vacant seats. Time never removes a seat.
+"""Which voters the cluster should have: its intended size, and the seats that are vacant.
 
-The roster only decides what is missing. The quorum always follows from the Raft configuration.
+The Raft configuration forgets a voter as soon as an autopilot removes it. The roster keeps that voter's seat
+vacant until a new voter fills it, so the health checks can name what is missing. Time never removes a seat.
+The quorum always follows from the Raft configuration, not from the roster.
 """
 
 from __future__ import annotations
@@ -18,16 +20,24 @@ FAULT_TOLERANT: Final = 3
 """The smallest number of voters that tolerates a failure."""
 
 MAX_VOTERS: Final = 99
-"""The largest size in a setting or a report."""
+"""The largest number of voters that a setting or a report may state."""
 
 _LASTING: Final = 86_400.0
-"""Seconds after which additional voters are meant to stay. Replacing hosts adds voters for a while."""
+"""Seconds for which the cluster must have additional voters before the roster's size grows to include them.
+
+Replacing hosts adds voters for a while, and their removal must not leave vacant seats. Up to three voters
+count at once.
+"""
 _NEW: Final = 15.0
-"""Seconds in which a sidecar without a stored roster takes that of the others."""
+"""Seconds for which a sidecar without a stored roster adopts the roster that the other sidecars report."""
 
 
 class StoredRoster(Struct, frozen=True):
-    """The roster in the database. There have been at least so many voters for ``unchanged_for`` seconds."""
+    """The roster as it is stored in the database.
+
+    ``unchanged_for`` is the number of seconds for which the cluster has had at least as many voters as
+    ``voters`` lists.
+    """
 
     size: int
     voters: tuple[Seat, ...] = ()
@@ -41,18 +51,18 @@ class Roster:
 
     def __init__(self, configured: int | None = None) -> None:
         self.configured = configured
-        """``cluster.expected_voters``. It overrules all else."""
+        """The setting ``cluster.expected_voters``, or None. It takes precedence over any other size."""
         self.bootstrap_expect = 0
-        """The setting of the servers. It is never stored, so that a correction takes effect."""
+        """The server's setting of that name, or 0. It is never stored, so that a correction takes effect."""
         self.vacancies: dict[str, Seat] = {}
         """The seats of the voters that have left and are not replaced, the oldest first."""
         self.is_adopted = False
-        """Whether it comes from the reports of other sidecars."""
+        """Whether this roster was taken from the reports of other sidecars, which may be unauthenticated."""
         self._size = 0
         self._voters: dict[str, Seat] = {}
         self._cluster_id = ""
         self._reached_at: dict[int, float] = {}
-        """For each number, since when the cluster has had at least so many voters."""
+        """For each number of voters, since when the cluster has had at least that many."""
         self._new_until = self._now = 0.0
 
     @property
@@ -62,7 +72,7 @@ class Roster:
 
     @property
     def is_stated(self) -> bool:
-        """Whether a setting states the size."""
+        """Whether the size comes from a setting: ``cluster.expected_voters`` or ``bootstrap_expect``."""
         return bool(self.configured or self.bootstrap_expect)
 
     def has_seat(self, peer: str) -> bool:
@@ -72,7 +82,10 @@ class Roster:
     def update(
         self, voters: Sequence[Seat], removed: Sequence[Seat], opinion: ServerOpinion, now: float
     ) -> None:
-        """Take the voters of a configuration with a leader, and the members that it has ``removed``."""
+        """Update the seats from the present Raft configuration. Call this only while the node has a leader.
+
+        ``removed`` are the seats of the members that were down when the cluster removed them.
+        """
         self.bootstrap_expect, self._now = opinion.expected_voters or 0, now
         is_other_cluster = opinion.cluster_id and self._cluster_id not in {"", opinion.cluster_id}
         if not self._size or is_other_cluster:
@@ -89,7 +102,7 @@ class Roster:
         self.vacancies |= {peer: self._voters.pop(peer) for peer in sorted(peers) if peer in self._voters}
 
     def adopt(self, reported: Sequence[ReportedRoster]) -> None:
-        """Take the roster that most of the other sidecars report, if this one is new."""
+        """Adopt the most common of the ``reported`` rosters, if this sidecar's own roster is still new."""
         if reported and self._now < self._new_until:
             ((common, _),) = Counter(reported).most_common(1)
             self.is_adopted |= common.size != self._size or bool(common.vacancies)
@@ -98,7 +111,7 @@ class Roster:
             self._fill(())
 
     def report(self) -> ReportedRoster | None:
-        """Return the roster for the other sidecars, without addresses. None while it is new."""
+        """Return the roster for the report, without addresses. None while it is unknown or still new."""
         if not self._size or self._now < self._new_until:
             return None
         vacancies = (replace(seat, address="") for seat in self.vacancies.values())
@@ -132,9 +145,11 @@ class Roster:
             self._size = min(self._size, self.configured)
 
     def _fill(self, new_voters: Sequence[Seat]) -> None:
-        """Give each new voter its own seat, else that with its address or name, else the newest vacant one.
+        """Remove the vacant seats that the ``new_voters`` fill.
 
-        It gets the seat of a failed voter only if no other one is vacant. That voter's ticket must stay.
+        A new voter takes its own former seat, else a seat with its address or name, else the seat that became
+        vacant last. It takes the seat of a failed voter only if no other seat is vacant. So the routine
+        replacement of one host does not close the ticket about another host that has failed.
         """
         vacant = [
             seat

@@ -1,4 +1,9 @@
-"""The failure detector: rules turn facts into the state of a member. The first one that applies decides."""
+"""The failure detector: a table of rules that turns the facts about a member into its state.
+
+``Member.detect`` calls :func:`detect` with the member's evidence. ``facts.py`` defines the conditions, and
+the first rule whose condition holds gives the state. ``make docs`` copies the table to
+docs/development/architecture.md.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +16,10 @@ from raft_exporter.cluster.thresholds import Thresholds
 
 
 class Rule(NamedTuple):
-    """One row of the table. Without a ``state``, the member keeps its state and its reason."""
+    """One rule of the failure detector: if ``applies`` is true, the member gets ``state`` and ``reason``.
+
+    If ``state`` and ``reason`` are None, the member keeps the ones that it has.
+    """
 
     state: State | None
     reason: Reason | None
@@ -197,12 +205,13 @@ RULES: Final = (
     ),
     Rule(State.UNKNOWN, Reason.NO_EVIDENCE, lambda _: True, "There is no data about it."),
 )
-"""The order matters: a newer or more certain fact comes first."""
+"""The rules in the order in which they are tested. A newer or more certain fact comes first."""
 
 
 def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected, now: float) -> Detected:
     """Return the state of one member at the observed time ``now`` (seconds), after the ``previous`` one."""
     facts = Facts(evidence, thresholds, previous, now)
+    # A member that was stored as offline may have been back for long. So it need not recover first.
     if previous.restored and facts.is_heard:
         previous = Detected.unknown(now)
         facts = Facts(evidence, thresholds, previous, now)

@@ -1,4 +1,8 @@
-"""The part of the cluster state that is stored for the next start of the sidecar."""
+"""The part of the cluster state that is stored for the next start of the sidecar.
+
+With it, a member that was offline is still offline after the sidecar restarts. ``ClusterState.remember``
+creates these records, ``storage`` keeps them, and ``ClusterState.restore`` reads them.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,11 @@ from raft_exporter.cluster.mutes import Mute
 from raft_exporter.cluster.states import Reason, State
 
 MAX_AGE: Final = 3600.0
-"""Seconds: an older memory is not used."""
+"""The age in seconds above which a stored state is ignored."""
 
 
 class RememberedMember(Struct, frozen=True):
-    """One member and its detected state. Times are ages in seconds."""
+    """One member and its detected state, as stored. Times are ages in seconds at the moment of storing."""
 
     server: Server
     state: State
@@ -24,20 +28,23 @@ class RememberedMember(Struct, frozen=True):
     contact_age: float | None = None
     down: bool = False
     failures: tuple[float, ...] = ()
-    """When it went offline lately."""
+    """The ages of the last times at which the member went offline, for the detection of flapping."""
     flapping: bool = False
     mutes: tuple[Mute, ...] = ()
     host_name: str = ""
     is_replaced: bool = False
     port_answered: bool | None = None
-    """None in a database of version 0.4.0 or older."""
+    """Whether the member's Raft port has ever answered. None in a database of version 0.4.0 or older."""
     has_sidecar: bool = False
     leaderless_for: float | None = None
-    """For the sidecar's own node: since when it has had no leader. None before version 0.8.0."""
+    """Only for the sidecar's own node: the seconds since it last had a leader. None before version 0.8.0."""
 
     @property
     def has_answered(self) -> bool:
-        """Whether its Raft port has answered. Without ``port_answered``, any contact counts."""
+        """Whether the member's Raft port has ever answered.
+
+        In an old database, any contact counts as that.
+        """
         return self.contact_age is not None if self.port_answered is None else self.port_answered
 
 

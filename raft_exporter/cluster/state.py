@@ -1,7 +1,10 @@
-"""The cluster state: the node, the members, and the evidence about them.
+"""The cluster state: everything that one sidecar knows about its node and the members.
 
-It does no I/O and reads no clock: ``now``, the observed time in seconds, is an argument. Metrics, API, status
-page and event log are views of it.
+The sources pass their evidence to :meth:`ClusterState.take`. The sidecar calls :meth:`ClusterState.detect`
+several times per second, which runs the failure detector for each member. The health checks, the metrics, the
+API and the event log read the result.
+
+This module does no I/O and reads no clock: ``now``, the observed time in seconds, is an argument.
 """
 
 from __future__ import annotations
@@ -64,7 +67,10 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
 
 TELEMETRY_GAP: Final = 3.0
-"""Seconds: an idle node sends telemetry once per second, and two packets can be lost."""
+"""The longest normal gap in a node's telemetry, in seconds.
+
+An idle node sends telemetry once per second, and two packets in a row can be lost.
+"""
 
 
 class ClusterState:
@@ -84,11 +90,14 @@ class ClusterState:
         self.configuration: Configuration | None = None
         """The last Raft configuration of this node. Reports of other sidecars never change it."""
         self._departed: set[str] = set()
-        """The other voters that a newer configuration lacks. They are removed until there is a leader."""
+        """The other voters that have left according to reports (``departures.py``).
+
+        They count as removed until this node has a leader again, and so a current configuration.
+        """
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
         self.remaining_members: frozenset[str] | None = None
-        """The members of the cluster if it has removed this node without its knowledge."""
+        """The cluster's members, if reports show that it has removed this node unnoticed. Otherwise None."""
         self.reports = Reports()
         self.members = Members(self.reports)
         self.roster = Roster()
@@ -99,10 +108,17 @@ class ClusterState:
         self._static = tuple(static)
         self._host_name = ""
         self._held_configuration: Configuration | None = None
-        """The configuration that the node reported before it had a leader."""
+        """A configuration that the node reported without a leader.
+
+        It may be old, so it waits for a leader.
+        """
         self._reported_heartbeat_timeout: float | None = None
         self._reachable_since: float | None = None
-        """Since when an isolated node reaches a majority again."""
+        """Since when an isolated node reaches a majority again. None while it reaches none.
+
+        :data:`NEVER` ends the isolation without the usual wait, because the voters or the node's id have
+        changed.
+        """
         self._takers: dict[type[Evidence], Callable[[Any, float], None]] = {
             ProbeResult: self._take_probe,
             HeartbeatsAnswered: self._take_heartbeats,
@@ -127,12 +143,18 @@ class ClusterState:
         self._update_members(now)
 
     def take(self, evidence: Evidence, now: float) -> None:
-        """Add evidence at the observed time ``now``. Evidence about other servers than members is ignored."""
+        """Add evidence at the observed time ``now``.
+
+        Evidence about a server that is not a member is ignored.
+        """
         self.inputs.heard |= not isinstance(evidence, NodeIdentity)
         self._takers[type(evidence)](evidence, now)
 
     def adopt(self, thresholds: Thresholds, static: Sequence[Server], now: float) -> None:
-        """Replace the thresholds and the static members. The node's own HeartbeatTimeout takes precedence."""
+        """Use the thresholds and static members of a reloaded configuration.
+
+        If the node has reported its HeartbeatTimeout, that takes precedence over the one in ``thresholds``.
+        """
         timeout = self._reported_heartbeat_timeout
         self.thresholds = thresholds if timeout is None else Thresholds.of(timeout, thresholds.policy)
         self._static = tuple(static)
@@ -189,7 +211,7 @@ class ClusterState:
 
     @property
     def is_large(self) -> bool:
-        """Whether each sidecar uses only some of the reports."""
+        """Whether the cluster has ten or more members, so that each sidecar fetches only some reports."""
         return len(self.members) > MAX_REPORTERS + 1
 
     def detection_interval(self, now: float) -> float:
@@ -248,10 +270,10 @@ class ClusterState:
         )
 
     def _relayed_logs(self, now: float) -> tuple[MemberLog, ...]:
-        """Return the log positions that come from the autopilot.
+        """Return the members' log positions that come from the leader's autopilot, for the report.
 
-        The other sidecars need them, above all the one beside a server that rejects its token: it can
-        neither read that server's log, nor ask the autopilot.
+        The other sidecars need them, above all a sidecar whose server rejects its token: that one can neither
+        read its server's log position, nor ask the autopilot.
         """
         return tuple(
             MemberLog(peer, member.last_log_index or 0, max(now - member.log_at, 0.0))
@@ -283,11 +305,11 @@ class ClusterState:
         return Memory(node=self.node.id, members=members)
 
     def restore(self, memory: Memory, age: float, now: float) -> bool:
-        """Restore what was stored ``age`` seconds ago, and return whether it was used.
+        """Restore the state that was stored ``age`` seconds ago, and return whether it was used.
 
-        It is not used if it is older than an hour, from the future, or from another node. A member is
-        restored only if it has the same address. Until a source reports the members, the stored ones are
-        used.
+        A state that is older than an hour, from the future, or from another node is ignored. A member is
+        restored only if it still has the same address. Until a source reports the members, the stored ones
+        apply.
         """
         if not 0 <= age <= MAX_AGE or self.node.id not in {None, memory.node}:
             return False
@@ -302,7 +324,8 @@ class ClusterState:
             if stored.leaderless_for is not None:
                 self.node.had_leader_at = max(self.node.had_leader_at, now - age - stored.leaderless_for)
         self._update_members(now)
-        if self.configuration is None:  # the memory includes the voters that were removed while offline
+        # The stored members include voters that were removed while offline. The roster shows which ones.
+        if self.configuration is None:
             self._drop_departed(self._other_voters & self.roster.vacancies.keys(), now)
         return True
 
@@ -327,7 +350,7 @@ class ClusterState:
 
     @property
     def was_removed(self) -> bool:
-        """Whether the cluster has removed this node, which does not know that."""
+        """Whether the reports show that the cluster has removed this node without the node noticing."""
         return self.remaining_members is not None
 
     @property
@@ -336,7 +359,7 @@ class ClusterState:
         return max(self.resumed_at, self.started_at)
 
     def has_just_woken(self, now: float) -> bool:
-        """Return whether the evidence may be from before a start, a pause or an isolation of the sidecar."""
+        """Return whether ``woke_at`` is so recent that the evidence may still be from before it."""
         return now - self.woke_at < self.thresholds.suspect_after
 
     def names(self) -> Mapping[str, str]:
@@ -344,7 +367,10 @@ class ClusterState:
         return self.members.names
 
     def name_of(self, peer: str) -> str:
-        """Return the short name of a member or a vacant seat, or of this node even if its id is empty."""
+        """Return the short name of a member, of a voter that has left a vacant seat, or of this node.
+
+        This node has a name even if it is not a member. While its id is unknown, pass an empty ``peer``.
+        """
         node = self.node
         if peer not in self.members and peer in self.roster.vacancies:
             return self.roster.vacancies[peer].name
@@ -354,7 +380,7 @@ class ClusterState:
         return spellings(server, self._host_name)[0]
 
     def set_host_name(self, name: str) -> None:
-        """Set the name of the node's host. It is empty if unknown."""
+        """Set the name of the node's host. A name that is not a plain host name counts as unknown."""
         self._host_name, own = name if HOST_NAME.fullmatch(name) else "", self.node.id or ""
         self.members.add_host_names(own, {own: self._host_name})
 
@@ -364,12 +390,15 @@ class ClusterState:
 
     @property
     def expected(self) -> set[str]:
-        """The members, and the voters that have left a vacant seat. Only these can have an override."""
+        """The ids of the members, and of the voters that have left a vacant seat.
+
+        Only these can be overridden.
+        """
         return {*self.members, *self.roster.vacancies}
 
     @property
     def knows_members(self) -> bool:
-        """Whether the members are known. Of a node without a source, only the node itself is known."""
+        """Whether the members are known, from a Raft configuration, the settings or the database."""
         own = self.node.id or self.node.address
         return self.configuration is not None or any(peer != own for peer in self.members)
 
@@ -382,7 +411,7 @@ class ClusterState:
 
     @property
     def speaks_for_cluster(self) -> bool:
-        """Whether this sidecar can judge the cluster: its node is not isolated, and belongs to it."""
+        """Whether this sidecar can judge the cluster: its node belongs to it, and is not isolated."""
         return not self.isolated and not self.was_removed and not self.identities.is_outsider
 
     @property
@@ -391,7 +420,10 @@ class ClusterState:
         return self.members.get(self.node.id) if self.node.id is not None else None
 
     def node_up(self, now: float) -> bool:
-        """Return whether the node has sent its status lately. It does so every T."""
+        """Return whether the node has sent its status within the last 3 T.
+
+        A healthy node sends one every T.
+        """
         return now - self.node.status_at < 3 * self.thresholds.unit
 
     def recent_status(self, now: float) -> NodeStatus | None:
@@ -399,7 +431,7 @@ class ClusterState:
         return self.node.status if self.node_up(now) else None
 
     def recent_opinion(self, now: float) -> ServerOpinion:
-        """Return what the server knows besides Raft. It is empty without a recent status."""
+        """Return the node's :class:`ServerOpinion`, or an empty one if the node has sent no status lately."""
         return self.node.opinion if self.node_up(now) else ServerOpinion()
 
     def role(self, now: float) -> Role:
@@ -407,11 +439,11 @@ class ClusterState:
         return self.node.role if self.node_up(now) else Role.UNKNOWN
 
     def is_own_node_sealed(self, now: float) -> bool:
-        """Return whether the node runs, but is sealed. Its id can be unknown then."""
+        """Return whether this node runs, but is sealed. Unlike :meth:`is_sealed`, this needs no member id."""
         return now - self.node.sealed_at < 3 * self.thresholds.unit
 
     def is_sealed(self, peer: str, now: float) -> bool:
-        """Return whether the sidecar of a member reports that it runs, but is sealed."""
+        """Return whether a member runs, but is sealed, according to its own sidecar."""
         if peer == self.node.id:
             return self.is_own_node_sealed(now)
         if received := self.reports.own_report(peer, self.thresholds, now):
@@ -424,7 +456,10 @@ class ClusterState:
         return self.inputs.up.get("node") is False
 
     def _all_follow(self, reports: Mapping[str, ReceivedReport], now: float) -> bool:
-        """Return whether each voter reports that it does not lead, or is gone. One that hangs can lead."""
+        """Return whether no voter leads: each one reports that it does not, or its process is gone.
+
+        A voter that is offline because it hangs does not count as gone, since it can still be the leader.
+        """
         if self.role(now) is not Role.FOLLOWER:
             return False
         following = {self.node.id, *(peer for peer, received in reports.items() if received.report.follows)}
@@ -461,15 +496,19 @@ class ClusterState:
         return HeartbeatSource(up=False)
 
     def _answered_leader_since(self, now: float) -> float:
-        """Return since when this node leads, if any answer to its heartbeats has been reported."""
+        """Return since when this node leads, if any member has answered a heartbeat. Else :data:`NEVER`.
+
+        One answer from any member shows that the source reports heartbeats at all.
+        """
         answers = (member.evidence.heartbeat_at > NEVER for member in self.members.values())
         return self.node.leader_since if self.role(now) is Role.LEADER and any(answers) else NEVER
 
     def _update_isolation(self, now: float, heartbeats: HeartbeatSource) -> None:
-        """Update whether this node reaches a majority of the voters, itself included.
+        """Update whether this node is isolated: it reaches no majority of the voters, itself included.
 
-        A refused connection also proves that the network works. When isolation ends, the time without contact
-        starts anew for all members. Otherwise, they would be offline right after a network failure.
+        A voter that refuses connections counts as reached, because the refusal proves that the network works.
+        When the isolation ends, each member's time without contact starts again. Otherwise, all members would
+        be offline right after a network failure.
         """
         voters = self.members.voters
         reached = sum(
@@ -481,16 +520,18 @@ class ClusterState:
         elif self.isolated:
             if self._reachable_since is None:
                 self._reachable_since = now
-            # Wait while a voter is missing: one that answers now and then must not end isolation each time.
+            # With all voters reached, the isolation ends at once. A mere majority must last, because a voter
+            # that answers only now and then must not reset the times without contact each time.
             if reached == len(voters) or now - self._reachable_since >= 2 * self.thresholds.suspect_after:
                 self.isolated, self.resumed_at = False, now
                 for member in self.members.values():
                     member.rearm(now if self._reachable_since == NEVER else self._reachable_since)
 
     def _resume(self, _: SidecarPaused, now: float) -> None:
-        """Start all times without contact anew: old evidence says nothing about the time of the pause.
+        """Handle the end of a pause of the sidecar: drop the reports, and restart the times without contact.
 
-        An isolated node does the same when its isolation ends.
+        The sidecar has observed nothing during the pause, so that time must not count against the members. On
+        an isolated node, the times restart when the isolation ends.
         """
         self.resumed_at = now
         self.reports.keep_only(())
@@ -512,7 +553,9 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            self.mutes.take(report, self.expected, now)  # most of it is about an old configuration
+            # A removed server has an old configuration. So only its mutes count, and that it knows of its
+            # removal.
+            self.mutes.take(report, self.expected, now)
             if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
                 reporter.knew_removal_at = now
         elif report.reporter in self.identities.strangers or self.is_foreign(report):
@@ -532,7 +575,11 @@ class ClusterState:
             self._find_removals(now)
 
     def _take_answered_ports(self, report: Report) -> None:
-        """Record which Raft ports have answered. Reports up to version 0.4.0 have only the answer's age."""
+        """Record which members' Raft ports have answered the reporter.
+
+        Reports up to version 0.4.0 lack ``port_answered``. There, the age of an answered probe shows the
+        same.
+        """
         for row in report.members:
             was_probed = row.raft is not None and row.peer != report.reporter
             if (row.port_answered or was_probed) and (member := self.members.get(row.peer)):
@@ -543,12 +590,16 @@ class ClusterState:
             self.identities.add_report(other.peer, other.report, now, node_up=self.node_up(now))
 
     def _take_names(self, report: Report) -> None:
-        """Use the names in a report. A server of Nomad knows only its own."""
+        """Add the host names and server names from a report. A Nomad server may know only its own name."""
         self.members.add_host_names(report.reporter, dict(report.host_names))
         self.members.add_server_names(report.configuration.servers if report.configuration else ())
 
     def _find_removals(self, now: float) -> None:
-        """Learn from the reports which voters were removed, while this node has no leader to tell it."""
+        """Learn from the reports which voters were removed, while this node has no leader to tell it.
+
+        If a reporter has a leader, its configuration is current, and shows whether this node is still a
+        member. If none has a leader, ``departures.py`` looks for the newest configuration.
+        """
         own = self.own
         if own is None or self._has_leader(now):
             return
@@ -563,7 +614,10 @@ class ClusterState:
             self._drop_departed(departed & self._other_voters, now)
 
     def _departed_by_reports(self, now: float) -> set[str]:
-        """Return the voters that a newer configuration lacks. An isolated node can have that one, too."""
+        """Return the voters that are missing from a newer configuration in any recent report.
+
+        Reports of isolated nodes count too, because such a node can have the newest configuration.
+        """
         log = self._own_log(now)
         is_from_log = self.configuration is not None and not self.configuration.needs_leader
         own = OwnKnowledge(
@@ -591,7 +645,8 @@ class ClusterState:
         if member is None:
             return
         if result.peer == self.node.id and self.node.role is Role.LEADER and _has_grown(member, result.term):
-            self._set_role(Role.UNKNOWN)  # a term has one leader, and the role is that of the older term
+            # The node has a newer term than the one in which it led, so its role is outdated.
+            self._set_role(Role.UNKNOWN)
         result = self.identities.as_evidence(result, now)
         member.add_probe(result, now, self.thresholds)
         if result.other_id and self.identities.other_id(result.peer):
@@ -612,7 +667,8 @@ class ClusterState:
 
     def _take_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
-        if status.standby and status.role is Role.LEADER:  # no other server can be active meanwhile
+        # While the Raft leader is still a standby, no other server can be active either.
+        if status.standby and status.role is Role.LEADER:
             status = replace(status, leader_id="", leader_address="")
         node, before = self.node, self.node.status
         node.add_status(status, at)
@@ -640,7 +696,7 @@ class ClusterState:
             self._take_configuration(self._held_configuration, at)
 
     def _trust_own_configuration(self, at: float) -> None:
-        """Forget the removals from reports. The node has a leader, which tells it about each change."""
+        """Forget the removals that came from reports. A node with a leader learns of each change itself."""
         self.remaining_members, self.node.had_leader_at = None, at
         if self._departed and self.configuration is not None:
             self._departed = set()
@@ -715,7 +771,8 @@ class ClusterState:
     def _add_main_loop(self, at: float, within: float = 0.0) -> None:
         self.node.main_loop_at = max(self.node.main_loop_at, at)
         if own := self.own:
-            # Others ignore evidence from before this sidecar watched the node.
+            # Use the earliest time at which the main loop can have worked, but none before armed_at: the
+            # report leaves out older evidence.
             own.add_main_loop(max(at - within, min(at, own.evidence.armed_at)))
 
     def _take_log(self, log: MemberLog, now: float) -> None:
@@ -767,6 +824,7 @@ class ClusterState:
         if self._held_configuration is not None:
             return
         known, self.configuration, self._departed = self.configuration, configuration, set()
+        # Keep the address at which the node runs if the new configuration has moved its id elsewhere.
         was_here = self.own is not None and node.opinion.address in {
             self.own.server.address,
             node.left_address,
@@ -778,12 +836,16 @@ class ClusterState:
         self._update_members(now, grace=None if known is None else self.thresholds.join_grace)
 
     def _update_members(self, now: float, grace: float | None = None) -> None:
-        """Use the Raft configuration, or else the static members, or else those before the restart."""
+        """Update the members from the Raft configuration, else the static members, else the stored ones.
+
+        ``grace`` is the time that a new member has to start, as in :meth:`Members.change`.
+        """
         configured: set[str] = set()
         left: set[str] = set()
         if self.configuration is not None:
             if self.configuration.needs_leader:
-                # A leader that removes itself stops before the next one can report this.
+                # This source reports a removal late, so a server that left on purpose can look as if it had
+                # failed first. A leader that removes itself stops before the next leader can report that.
                 left = {self.node.leader_before(now - self.thresholds.suspect_after)}
                 # A follower stops at once when it is removed, and a busy leader reports that seconds later.
                 limit = self.thresholds.join_grace

@@ -1,4 +1,8 @@
-"""The states of a member, and the reasons for them."""
+"""The states of a member, and the reasons for them.
+
+The failure detector (``rules.py``) assigns one state and one reason to each member. docs/glossary.md explains
+the states.
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,7 @@ from typing import Final
 from msgspec import Struct
 
 NEVER: Final = float("-inf")
-"""The time of an event that has not happened."""
+"""The time of an event that has not happened. It is earlier than any other time."""
 
 
 class State(StrEnum):
@@ -20,7 +24,7 @@ class State(StrEnum):
     STALLED = "stalled"
     ASYMMETRIC = "asymmetric"
     RECOVERING = "recovering"
-    """It was offline and answers again, but not yet for long enough."""
+    """The member was offline and answers again, but not yet for long enough to be online."""
     OFFLINE = "offline"
 
 
@@ -68,7 +72,10 @@ REASONS: Final = {
 
 
 class Detected(Struct, frozen=True):
-    """The state of a member, its reason, and since when (observed clock, seconds)."""
+    """The failure detector's result for one member: its state, the reason, and since when it has that state.
+
+    ``since`` is in seconds of the observed clock. Overrides do not change this result.
+    """
 
     state: State
     reason: Reason
@@ -76,7 +83,7 @@ class Detected(Struct, frozen=True):
     down: bool = False
     """The member went offline and has not been online since."""
     restored: bool = False
-    """It is from before a restart of this sidecar. No new evidence confirms or contradicts it yet."""
+    """The state was loaded from the database at the start, and no evidence confirms or contradicts it yet."""
 
     @classmethod
     def unknown(cls, now: float) -> Detected:

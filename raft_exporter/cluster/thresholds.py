@@ -86,17 +86,24 @@ WITHOUT_EFFECT: Final = _TIMES_WITHOUT_EFFECT | {
     "flapping_above": 3.0,
     "flapping_below": 1.0,
 }
-"""Released keys of the policy with their defaults. Metrics and JSON keep them for programs that read them."""
+"""Keys of ``policy`` that the failure detector ignores, with their defaults.
+
+These keys are released, so the metrics and the JSON still show them for programs that read them.
+"""
 
 _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
-"""Seconds: the default of hashicorp/raft."""
+"""The default HeartbeatTimeout of hashicorp/raft, in seconds."""
 
 _MIN_UNIT: Final = 0.3
 _MAX_UNIT: Final = 1.0
-"""Seconds: the limits of T. Below the lower one, a normal pause of a process would count as a fault."""
+"""The limits of T in seconds. With a smaller T, a normal pause of a process would count as a fault."""
 
 _MIN_HOST_FRESH: Final = 2.5
-"""Seconds. The kernel sends a TCP keepalive, which proves that the host is up, at most once per second."""
+"""The minimum of ``Thresholds.host_fresh``, in seconds.
+
+While a member's process is frozen, only acknowledged TCP keepalives prove that its host is up. The kernel
+sends at most one keepalive per second, so that proof must stay valid for longer.
+"""
 
 
 class Thresholds(Struct, frozen=True, kw_only=True):
@@ -112,14 +119,17 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     host_fresh: float
     """How long an answer of a host proves that the host is up: ``suspect_after``, at least 2.5 s."""
     no_leader_after: float
-    """5.5 H: an election does not take so long."""
+    """Seconds without a leader that are too long for a normal election: 5.5 HeartbeatTimeouts."""
     leader_stalled_after: float
-    """How long a leader must be stalled before an alert: its followers can replace it until then."""
+    """Seconds for which a leader must be stalled before an alert, so that its followers can replace it.
+
+    This is ``no_leader_after`` minus ``suspect_after``, the time that it takes to detect the stall.
+    """
     heartbeat_timeout: float
     unit: float
     """T: ``heartbeat_timeout``, but from 0.3 to 1 s."""
     policy: Policy = msgspec.field(name="multiples")
-    """The configured thresholds that these are made of."""
+    """The configured thresholds, as multiples of T, from which the seconds are calculated."""
 
     @classmethod
     def of(cls, heartbeat_timeout: float | None, policy: Policy = DEFAULTS) -> Thresholds:
@@ -142,7 +152,7 @@ class Thresholds(Struct, frozen=True, kw_only=True):
         )
 
     def thresholds(self) -> dict[str, float]:
-        """Return all thresholds in seconds, by name, also those without effect."""
+        """Return all thresholds in seconds, by name, including the released ones that have no effect."""
         used = {
             name: getattr(self, name) for name in self.__struct_fields__ if name not in {"unit", "policy"}
         }
