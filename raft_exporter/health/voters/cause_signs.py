@@ -1,4 +1,8 @@
-"""The signs of causes. Each sidecar reports those that it observes, so that all name the same cause."""
+"""Which signs each member has, such as an expired certificate or a host name that does not resolve.
+
+Often only one sidecar can observe a sign. So each sidecar puts its own signs into its report, and uses those
+of all others too. All sidecars then name the same cause in their alerts.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +18,7 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.voter_input import VoterInput
 
 ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
-"""The members whose sidecars observe a sign, by the id of the affected member and that sign."""
+"""For each pair of a member's id and a sign: the ids of the members whose sidecars observe that sign."""
 
 
 def all_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> ObservedSigns:
@@ -56,13 +60,16 @@ def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iter
 
 
 def _is_idle_since(known: VoterInput, at: float) -> bool:
-    """Return whether the node has run since a time, without storing an entry."""
+    """Return whether this node has neither stored an entry, nor been down, since the time ``at``."""
     own = known.own
     return own is not None and own.log_grew_after < at and not (own.detected.down or own.failed_since(at))
 
 
 def _ignores_probes(known: VoterInput) -> bool:
-    """Return whether the node answers on its old API connection, but not on a new one to its Raft port."""
+    """Return whether this node still answers on its open API connection, but accepts no new connections.
+
+    The evidence is a probe of its Raft port that has had no answer for ``alone_after``.
+    """
     own, limits = known.own, known.thresholds
     if own is None or own.detected.state is not State.ONLINE or not known.node_up:
         return False
@@ -72,8 +79,9 @@ def _ignores_probes(known: VoterInput) -> bool:
 
 
 def _lacks_entries(known: VoterInput, trends: Trends) -> bool:
-    """Return whether the node is behind the leader, so that its old connections fail too.
+    """Return whether this node is behind the leader, which shows that its existing connections fail too.
 
-    Some servers do one TLS handshake at a time. If the leader's large packets are lost, all others wait.
+    A port that accepts no new connections is then only a symptom. Some servers do one TLS handshake at a
+    time. If the leader's large packets are lost, its handshake hangs, and all others wait behind it.
     """
     return (trends.log.behind.get(known.own_id or "") or 0.0) > CAUGHT_UP

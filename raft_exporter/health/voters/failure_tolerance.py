@@ -15,11 +15,13 @@ from raft_exporter.health.voters.voter_input import VoterInput
 
 
 class Quorum(Struct, frozen=True):
-    """The quorum of a cluster. Non-voters do not count.
+    """The size of a cluster's quorum, and how many voters it has to spare. Non-voters do not count.
 
-    ``voters_online`` and ``voters_unknown`` follow the overrides. ``failure_tolerance`` is the number of
-    voters that can fail, whichever they are. It is negative only if the quorum is ``lost``, and None while
-    it depends on a voter whose state or log is unknown. An override can lower it, but never raises it.
+    ``voters_online`` and ``voters_unknown`` count a member with an override by its forced state.
+
+    ``failure_tolerance`` is how many more voters, whichever they are, can fail without stopping writes. It is
+    negative only if the quorum is ``lost``, and None while it depends on a voter whose state or log is
+    unknown. An override can lower it, but never raises it.
     """
 
     voters: int
@@ -28,7 +30,7 @@ class Quorum(Struct, frozen=True):
     voters_unknown: int
     failure_tolerance: int | None
     lost: bool = False
-    """The majority is lost, even if all voters that are unknown or at risk can confirm a write."""
+    """The cluster has no majority, even if all voters that are unknown or at risk still work."""
 
 
 def quorum_of(known: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
@@ -48,6 +50,8 @@ def quorum_of(known: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
         without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
     lost = possible < needed and not participation.leads_fewer_members(known)
+    # Voters at risk add no tolerance, but still help to commit. So only a lost quorum goes below 0.
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
+    # A voter with an unknown log may be behind. That matters only if the tolerance would be above 0.
     is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)

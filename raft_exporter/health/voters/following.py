@@ -1,4 +1,9 @@
-"""Whether a voter follows the present leader. One that does not is missing, whatever the reason is."""
+"""Whether each voter follows the present leader.
+
+A voter can answer all probes and still be useless to the cluster, for example if the other servers reject its
+certificate. ``standing.py`` counts a voter that does not follow the leader as missing, whatever the reason
+is.
+"""
 
 from __future__ import annotations
 
@@ -11,18 +16,18 @@ from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _OPINION_AGE: Final = 35.0
-"""Seconds after the return of a member in which the leader's autopilot may still describe the time before."""
+"""Seconds after a member's return in which the leader's autopilot may still describe it as it was before."""
 _UNTRUSTED: Final = signs_of(Failure.UNTRUSTED_CERTIFICATE)
 _INVALID: Final = signs_of(Failure.INVALID_CERTIFICATE)
 _MISSED: Final = ("failed", "not_following")
-"""The absences in the report of the leader's sidecar that say that the leader does not reach a voter."""
+"""The values of ``absence`` with which the leader's sidecar reports a voter that the leader misses."""
 
 
 def following(known: VoterInput) -> dict[str, bool]:
-    """Return whether each member follows the leader. A member is left out if no source can tell.
+    """Return, by id, whether each member follows the leader. A member is left out if no source can tell.
 
-    Its own sidecar knows best. Otherwise, the leader's opinion counts, but only against the member: an
-    autopilot can call a server healthy that has received nothing for minutes.
+    The member's own sidecar knows best. Without its answer, the view of the leader counts, but only against
+    the member: an autopilot can call a server healthy that has received nothing for minutes.
     """
     named = (received.report.leader for received in known.credible.values() if received.report.leader)
     leader = known.any_leader or next(named, None)
@@ -33,7 +38,7 @@ def following(known: VoterInput) -> dict[str, bool]:
 
 
 def unknown_following(known: VoterInput, peers: Collection[str]) -> set[str]:
-    """Return those of these members of which neither their own sidecar nor the leader's can tell."""
+    """Return the ``peers`` for which neither their sidecar nor the leader's can tell if they follow."""
     if not peers:
         return set()
     leader = known.leader.id or ""
@@ -45,7 +50,10 @@ def unknown_following(known: VoterInput, peers: Collection[str]) -> set[str]:
 
 
 def _own_claims(leader: str, known: VoterInput) -> dict[str, bool]:
-    """Return what the sidecar of each member says, even if its node is isolated."""
+    """Return, by id, whether each member follows ``leader`` according to its own sidecar.
+
+    The sidecar of an isolated node counts too. A member that names a different leader is left out.
+    """
     claims = {
         peer: not received.assessment.leaderless
         for peer, received in known.reports_within(known.thresholds.suspect_after).items()
@@ -72,10 +80,11 @@ def _missed_by(leader: str, known: VoterInput) -> list[str]:
 
 
 def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
-    """Return whether a member has been unknown since it stopped, because its sidecar rejects its certificate.
+    """Return whether a member has restarted with a certificate that keeps it out of the cluster.
 
-    The other servers reject an invalid one too. With another fault, the sidecar's settings can be the cause,
-    so the leader's autopilot must not regard the member as healthy.
+    The member's state has been unknown since it stopped, and its own sidecar rejects its certificate. If the
+    certificate is invalid, the other servers reject it too. If it is only untrusted, the sidecar's settings
+    can be the cause. It then counts only if the leader's autopilot does not regard the member as healthy.
     """
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
@@ -85,7 +94,7 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
 
 
 def certificate_signs(known: VoterInput, peer: str) -> set[str]:
-    """Return what another member's own sidecar reports to be wrong with its certificate."""
+    """Return the signs of a bad certificate that another member's sidecar reports about its own node."""
     received = known.reports_within(known.thresholds.suspect_after).get(peer)
     if received is None:
         return set()
@@ -97,7 +106,11 @@ def _has_just_returned(member: Member, now: float) -> bool:
 
 
 def _is_out_of_reach(known: VoterInput, member: Member) -> bool:
-    """Without probes, a member that answers no heartbeats stays suspect."""
+    """Return whether this node, as the leader, can't reach a member that is not offline.
+
+    The member is asymmetric, or has been suspect for ``alone_after``. The second case is for a sidecar
+    without probes, where a member that answers no heartbeats stays suspect.
+    """
     is_silent = (
         member.detected.state is State.SUSPECT
         and member.failed_for(known.now) >= known.thresholds.alone_after

@@ -1,4 +1,9 @@
-"""Broken links between followers. They cost nothing until the leader fails, and an election needs them."""
+"""Which network links between followers are broken, and whether the next election could fail because of them.
+
+Followers do not contact each other while there is a leader, so a broken link between them does no harm yet.
+But if the leader fails, a candidate needs that link to collect votes. ``quorum_at_risk`` uses this module to
+decide whether such a link pages.
+"""
 
 from __future__ import annotations
 
@@ -14,9 +19,10 @@ Ends: TypeAlias = frozenset[str]
 
 
 def broken_links(known: VoterInput, voters: Set[str]) -> dict[Ends, float]:
-    """Return the seconds for which each link between these followers has been broken.
+    """Return each broken link between two ``voters`` that do not lead, with the seconds since it broke.
 
-    It is broken if the last report of one end says so, and no recent report of the other end contradicts.
+    A link is broken if the sidecar at one end has failed to connect for ``gone_after``, and no recent report
+    from the other end shows that the opposite direction works.
     """
     followers, unconnected = voters - {known.any_leader}, failed_connections(known)
     recent = {known.own_id, *recent_reports(known)}
@@ -31,12 +37,19 @@ def broken_links(known: VoterInput, voters: Set[str]) -> dict[Ends, float]:
 
 
 def recent_reports(known: VoterInput) -> dict[str, ReceivedReport]:
-    """Return the reports that count for a link. One that is late on a busy host must not cause a page."""
+    """Return the reports that are recent enough to show that a link works.
+
+    The limit is the long ``alone_after``, because a report that is late on a busy host must not cause a page.
+    """
     return known.reports_within(known.thresholds.alone_after)
 
 
 def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:
-    """Return whether some voter still reaches a quorum, whichever of these voters fails."""
+    """Return whether a leader can still be elected after any one of these ``voters`` fails.
+
+    That needs a remaining voter that reaches ``quorum`` voters, itself included, without the ``broken``
+    links.
+    """
     reached = {
         candidate: {voter for voter in voters if frozenset((candidate, voter)) not in broken}
         for candidate in voters
@@ -48,10 +61,11 @@ def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int
 
 
 def failed_connections(known: VoterInput) -> dict[str, dict[str, float | None]]:
-    """Return the seconds for which each sidecar can't connect to each other member. None if it can.
+    """Return the seconds for which each sidecar has failed to connect to each other member.
 
-    The last report counts, even if it is old. A sidecar that has never connected to another member is left
-    out: a firewall may stop only the sidecar.
+    The result is indexed by the sidecar's node, then by the member. None means that the sidecar connects.
+    Each sidecar's last report counts, even if it is old. A sidecar that has never connected to any other
+    member is left out, because a firewall may block only the sidecar, and not its server.
     """
     found = {}
     for reporter, received in known.reports.items():

@@ -1,4 +1,9 @@
-"""Proof that a member takes part in the cluster. It beats what refusals, silence or free space suggest."""
+"""Evidence that a member takes part in the cluster, although it seems to have failed.
+
+Refused probes, silence or a full disk only suggest a failure. For example, a firewall can reject the
+sidecar's probes while the member keeps storing entries. ``standing.py`` uses these functions so that such a
+voter does not count as lost.
+"""
 
 from __future__ import annotations
 
@@ -12,20 +17,21 @@ from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _RECENT: Final = 5.0
-"""Seconds for which a new entry proves that a member works."""
+"""Seconds for which a newly stored log entry proves that a member works."""
 
 
 def stores_entries(member: Member, log: LogHistory, now: float) -> bool:
-    """Return whether a member has stored new entries lately, and since its state last changed for the worse.
+    """Return whether a member keeps up with the leader, and has stored new entries in the last 5 s.
 
-    If a leader commits, this is true for a majority.
+    Entries from before the member's last state change or its first refused probe do not count. While a leader
+    commits, this is true for a majority of the voters.
     """
     since = max(member.detected.since, member.evidence.first_refusal_at, now - _RECENT)
     return member.log_grew_after > since and (log.behind.get(member.server.id) or 0.0) <= CAUGHT_UP
 
 
 def sends_entries(known: VoterInput, member: Member) -> bool:
-    """Return whether a leader's entries still reach this node, although its process answers no probe."""
+    """Return whether ``member`` leads and answers no probe, but its new entries still reach this node."""
     own = known.own
     is_silent_leader = member.server.id == known.leader.id and member.detected.reason is Reason.PROCESS_SILENT
     since = max(member.answered_at + known.thresholds.suspect_after, known.now - _RECENT)
@@ -33,12 +39,20 @@ def sends_entries(known: VoterInput, member: Member) -> bool:
 
 
 def any_log_changed(known: VoterInput, since: float) -> bool:
-    """Return whether any leader has written since a time. Each new leader adds an entry."""
+    """Return whether any member's log has changed after the time ``since``.
+
+    That shows that there was a leader, even in an idle cluster, because each new leader adds an entry.
+    """
     return any(member.log_changed_at > since for member in known.members.values())
 
 
 def leads_fewer_members(known: VoterInput) -> bool:
-    """Return whether static members may have left the cluster. A leader without a majority steps down."""
+    """Return whether a working leader suggests that the cluster has fewer members than this sidecar lists.
+
+    A leader without a majority steps down. So if the leader's main loop works, and no Raft configuration
+    confirms the static or stored members, the missing ones may have left the cluster. The quorum then does
+    not count as lost.
+    """
     leader = None if _are_members_confirmed(known) else known.members.get(known.leader.id or "")
     return leader is not None and known.now - leader.main_loop_heard_at < known.thresholds.suspect_after
 
@@ -50,7 +64,7 @@ def leader_reaches(known: VoterInput, peer: str) -> bool:
 
 
 def runs_but_refuses(known: VoterInput, member: Member) -> bool:
-    """Return whether a member refuses this sidecar, although its own sidecar has had contact since then."""
+    """Return whether a member refuses this sidecar's probes, although its own sidecar sees it running."""
     contact = _contact(known, member.server.id, member.server.id)
     since = max(member.detected.since, known.now - known.thresholds.suspect_after)
     is_up = contact is not None and contact.contact_at > since and not contact.refused
@@ -60,8 +74,11 @@ def runs_but_refuses(known: VoterInput, member: Member) -> bool:
 def may_take_part(known: VoterInput, member: Member) -> bool:
     """Return whether a member that is not online for this sidecar may still help to commit.
 
-    That is a member that is just back while there is a leader, or a leader that refuses connections:
-    it opens the connections itself, and would step down without a majority.
+    There are two such cases:
+
+    - The member is recovering, and there is a leader.
+    - The member is the leader and refuses connections, but its own sidecar does not confirm that. A leader
+      opens its connections itself, and would step down without a majority.
     """
     peer, detected, leader = member.server.id, member.detected, known.leader.id
     if detected.state is State.RECOVERING:
@@ -72,7 +89,11 @@ def may_take_part(known: VoterInput, member: Member) -> bool:
 
 
 def is_behind_firewall(known: VoterInput, member: Member) -> bool:
-    """Return whether this sidecar can't connect to a member that leads, or that the leader reaches."""
+    """Return whether a member works, and only this sidecar can't connect to it.
+
+    A follower works if the leader's sidecar connects to it. The leader works if its own sidecar reports no
+    fault.
+    """
     peer, leader = member.server.id, known.any_leader
     if member.unconnected_for(known.thresholds, known.now) is None:
         return False
@@ -88,9 +109,10 @@ def is_behind_firewall(known: VoterInput, member: Member) -> bool:
 
 
 def may_be_blocked_here(known: VoterInput, member: Member) -> bool:
-    """Return whether a firewall of this host can explain a failed member, and no report can tell.
+    """Return whether a firewall on this host may be the only reason why a follower seems to have failed.
 
-    The connections to the leader began to fail at the same moment, although its heartbeats still arrive.
+    The evidence is that the probes of the leader stopped connecting at the same moment, although the leader's
+    heartbeats still arrive. This applies only if there is no credible report that could decide it.
     """
     leader = known.members.get(known.leader.id or "")
     if leader is None or known.credible or member is leader or known.own in (leader, member):

@@ -1,6 +1,9 @@
-"""Whether each voter counts for one sidecar.
+"""The standing of each voter: whether the cluster can rely on it, as this sidecar sees it.
 
-A voter counts if it can confirm a write now. It is lost only if there is evidence that it can't.
+A member's state says whether it answers. Its standing also considers its log, its disk and its contact with
+the leader. A voter counts if it can confirm a write now, and is lost only if there is evidence that it can't.
+The failure tolerance and the checks about the quorum follow from the standings.
+docs/development/architecture.md has the table, under "The assessment".
 """
 
 from __future__ import annotations
@@ -21,10 +24,13 @@ from raft_exporter.health.voters.following import certificate_signs, following
 from raft_exporter.health.voters.voter_input import VoterInput
 
 REJOIN_TIME: Final = 25.0
-"""Seconds that a running voter gets to find the leader, besides those for its restart."""
+"""Seconds that a running voter gets to find the leader, in addition to those for its restart."""
 
 _NOT_APPLYING: Final = 60.0
-"""Seconds in which a follower's state machine applies an entry, even if a source reports that late."""
+"""Seconds without an applied entry after which a state machine counts as hung, if entries wait for it.
+
+A working follower applies an entry within this time, even if its source reports that late.
+"""
 
 
 class Standing(StrEnum):
@@ -32,54 +38,61 @@ class Standing(StrEnum):
 
     COUNTS = "counts"
     AT_RISK = "at_risk"
-    """It may confirm writes, but the cluster can't rely on it when another voter fails."""
+    """The voter may confirm writes, but the cluster can't rely on it when another voter fails."""
     LOST = "lost"
     UNKNOWN = "unknown"
 
 
 class Absence(StrEnum):
-    """Why a voter is missing. It decides how long the cluster may be without it until there is an alert."""
+    """Why a voter is missing. This decides how long an alert waits for the voter to return."""
 
     REPEATED = auto()
+    """The voter keeps going offline."""
     FAILED = auto()
+    """The voter is offline, stalled or removed, has a full disk, or receives no entries."""
     RECOVERING = auto()
+    """The voter was offline, and has only just begun to answer again."""
     CATCHING_UP = auto()
+    """The voter has returned or joined, and does not have the leader's log yet."""
     NOT_FOLLOWING = auto()
-    """It does not follow the leader, although nothing else is known to be wrong with it."""
+    """The voter does not follow the leader, although nothing else is known to be wrong with it."""
 
 
 class Voter(Struct, frozen=True):
-    """The standing of one voter, whatever its override is."""
+    """The standing of one voter, and the reason for it. Overrides do not change it."""
 
     standing: Standing
     why: str = ""
-    """Why it does not count. It completes a sentence that begins with its name."""
+    """Why the voter does not count, as the rest of a sentence that begins with its name: "is sealed"."""
     absence: Absence | None = None
-    """None: it is not missing, or that is not certain."""
+    """Why the voter is missing. None if it is not missing, or if that is not certain."""
     takes_part: bool = False
-    """The present leader can use it for a majority."""
+    """Whether the present leader can use this voter for a majority."""
 
     @property
     def is_unknown(self) -> bool:
-        """Whether nothing is known about it. With an unknown log alone, it still confirms writes."""
+        """Whether it is unknown if the voter works at all.
+
+        One whose log alone is unknown still confirms writes.
+        """
         return self.standing is Standing.UNKNOWN and not self.takes_part
 
 
 class MemberFaults(Struct, frozen=True):
-    """Known faults that lower a voter's standing."""
+    """The faults of members that the health checks have found, and that lower a voter's standing."""
 
     without_entries: Collection[str] = ()
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
     raft_uses_api_certificate: bool = False
-    """A certificate that a member's own sidecar rejects also cuts that member off."""
+    """Raft uses the API's certificate. So if a member's sidecar rejects that, the member is cut off too."""
     absent: Mapping[str, Absence] = {}
     """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
     unverified: Collection[str] = ()
-    """The members with a fault of which no sidecar can tell whether it has ended."""
+    """The members with a problem of which no sidecar can tell whether it has ended."""
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
@@ -91,7 +104,10 @@ _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
 def voters_of(known: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[str, Voter]:
-    """Return the standing of each voter, by id. Removed members are lost until they are replaced."""
+    """Return the standing of each voter, by id.
+
+    A voter that the cluster has removed while it was down is included, and is lost until it is replaced.
+    """
     voters = {
         peer: _removed(known, peer) if member.removed else _voter(known, member, log, faults)
         for peer, member in known.members.items()
@@ -101,6 +117,7 @@ def voters_of(known: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[
         if follows or peer not in voters:
             continue
         member, absence = known.members[peer], voters[peer].absence
+        # "Does not follow the leader" is the reason only if the voter has no more specific one.
         is_unexplained = not absence or _cannot_return(known, member, absence, faults)
         if is_unexplained and not participation.stores_entries(member, log, known.now):
             voters[peer] = _NOT_FOLLOWING
@@ -119,7 +136,10 @@ def _cannot_return(known: VoterInput, member: Member, absence: Absence, faults: 
 
 
 def applies_nothing(known: VoterInput, trends: Trends) -> bool:
-    """Return whether the state machine of this node hangs. It also pauses while it restores a snapshot."""
+    """Return whether this node's state machine hangs.
+
+    A node that is still catching up is exempt, because its state machine pauses while it restores a snapshot.
+    """
     since = trends.state_machine.stuck_since
     is_stuck = since is not None and known.now - since >= _NOT_APPLYING
     return is_stuck and known.own_id not in trends.log.returning
@@ -163,7 +183,7 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
     peer, detected = member.server.id, member.detected
     why, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
-    # The check stays active for a HeartbeatTimeout after the member has caught up.
+    # replication_stalled keeps firing for a HeartbeatTimeout after the member has caught up.
     without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
         why = "is sealed" if peer in known.sealed else why
@@ -185,7 +205,10 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
 
 
 def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogHistory) -> Voter:
-    """Progress beats inference: a voter that takes part is not lost, whatever refusals or free space say."""
+    """Return the standing ``failure``, or a better one if there is evidence that the voter takes part.
+
+    Observed progress outweighs what refused probes or a full disk suggest.
+    """
     if participation.is_behind_firewall(known, member) or participation.sends_entries(known, member):
         return _UNREACHABLE
     if participation.may_be_blocked_here(known, member):
@@ -199,7 +222,7 @@ def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogH
 
 
 def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
-    """Return the standing of a voter that is not lost."""
+    """Return the standing of a voter that shows no failure: it counts, is at risk, or is unknown."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
@@ -224,12 +247,18 @@ def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFau
 
 
 def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
-    """A missing voter that becomes suspect has only changed its fault, so the wait for its page goes on."""
+    """Return the absence that a suspect voter keeps from the last update, or None if it was not missing.
+
+    A missing voter that becomes suspect has not returned, so the timer for its page must keep running.
+    """
     absence = faults.absent.get(peer)
     return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
 def is_rolling_restart(known: VoterInput, member: Member) -> bool:
-    """Return whether all other voters have restarted during a member's last four failures."""
+    """Return whether all other voters have restarted too, since the first of a member's last four failures.
+
+    Those failures are then explained by rolling restarts, and are not crashes.
+    """
     others = (other for other in known.members.voters if other is not member)
     return all(other.failed_since(member.first_failure_at) for other in others)

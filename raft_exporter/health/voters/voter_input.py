@@ -1,4 +1,7 @@
-"""What this folder reads of the cluster state."""
+"""The part of the cluster state that the modules in ``voters`` read.
+
+Only this module reads that state itself.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +26,10 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     members: Members
     knows_members: bool
     has_configuration: bool
-    """False if the members are the static or the stored ones."""
+    """Whether the node has reported its Raft configuration.
+
+    Else the members are the static or stored ones.
+    """
     overrides: Mapping[str, Override]
     sealed: frozenset[str]
 
@@ -32,7 +38,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     node_leader: str
     """The last leader that a source of this node has named."""
     autopilot: Mapping[str, bool]
-    """Whether the node's autopilot reaches each server, and regards it as healthy."""
+    """By server id, whether the node's autopilot reaches that server and regards it as healthy."""
     requests_fail: bool
     """The requests of the node's clients do not reach the leader."""
     leader: Leadership
@@ -46,7 +52,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> VoterInput:
-        """Read the state."""
+        """Return the input from the cluster state at the observed time ``now``."""
         opinion, leader = state.recent_opinion(now), leadership(state, now)
         return cls(
             now=now,
@@ -79,5 +85,5 @@ class VoterInput(Struct, frozen=True, kw_only=True):
         return self.leader.id or self.reported_leader
 
     def reports_within(self, seconds: float) -> dict[str, ReceivedReport]:
-        """Return the reports that are younger than that, even those of isolated nodes."""
+        """Return the reports that are younger than ``seconds``, by reporter, even those of isolated nodes."""
         return {peer: received for peer, received in self.reports.items() if self.now - received.at < seconds}
