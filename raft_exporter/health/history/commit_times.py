@@ -1,4 +1,8 @@
-"""Whether commits take longer than usual."""
+"""Whether the leader's commits take much longer than usual.
+
+``trends.py`` passes in the totals of the commit timer, which only a leader has. This module splits them into
+periods, and compares the mean commit time of each period with the usual one.
+"""
 
 from __future__ import annotations
 
@@ -6,36 +10,49 @@ from collections import deque
 from typing import Final
 
 _SLOW_COMMIT: Final = 0.1
-"""Seconds. A commit that takes less is never slow."""
+"""The mean commit time, in seconds, below which commits are never slow."""
 
 _ALWAYS_SLOW: Final = 0.5
-"""Seconds. A healthy cluster commits faster, also across continents."""
+"""The mean commit time, in seconds, from which commits are always slow.
+
+A healthy cluster commits faster, even across continents.
+"""
 
 _SLOWER: Final = 10
 _STILL_SLOWER: Final = 5
-"""Multiples of the usual time at which the problem begins and ends. With one limit, it would flap."""
+"""Commits become slow at ``_SLOWER`` times the usual time, and stay slow down to ``_STILL_SLOWER`` times.
+
+With a single limit, the problem would flap.
+"""
 
 _MIN_COMMITS: Final = 5
 _COMMIT_SPAN: Final = 15.0
-"""A mean time covers at least this many commits and seconds, and at most a minute."""
+"""A period lasts at least ``_COMMIT_SPAN`` seconds, and has at least ``_MIN_COMMITS`` commits.
+
+If a minute passes with fewer commits, the period is dropped, and commits do not count as slow.
+"""
 _USUAL_SPANS: Final = 20
-"""The number of mean times for a leader's own baseline. With fewer, that of earlier leaders applies."""
+"""How many periods a leader needs for a usual time of its own.
+
+Until then, that of earlier leaders applies.
+"""
 
 
 class CommitTimes:
-    """The mean times of the commits in the last hour in which this node led, without the slow ones."""
+    """Detects slow commits, by comparing each period with the last hour in which this node led."""
 
     def __init__(self) -> None:
         self._means: deque[float] = deque(maxlen=round(3600 / _COMMIT_SPAN))
         self._start = (0.0, 0, 0.0)
         self._problem = ""
         self.usual: float | None = None
-        """Their median in seconds."""
+        """The usual commit time in seconds: the median of the periods that were not slow."""
 
     def problem(self, count: int, total: float, now: float, before: float | None = None) -> str:
-        """Return what is wrong, or an empty text, after ``count`` commits that took ``total`` seconds.
+        """Return a sentence about slow commits, or an empty text if they are not slow.
 
-        ``before`` is the usual time of the earlier leaders.
+        ``count`` and ``total`` are counters: the number of all commits so far, and the sum of their seconds.
+        ``before`` is the usual commit time of earlier leaders, from their sidecars' reports.
         """
         start, count_before, total_before = self._start
         new = count - count_before

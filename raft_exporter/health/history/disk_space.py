@@ -1,4 +1,4 @@
-"""Whether the disk will be full soon."""
+"""Whether the node's disk is nearly full, or will be full soon at the rate at which it fills up."""
 
 from __future__ import annotations
 
@@ -8,11 +8,12 @@ from itertools import pairwise
 from typing import Final
 
 _LITTLE_DISK: Final = 256 * 2**20
+"""The free bytes below which the disk is a problem, however slowly it fills up."""
 _DISK_HOURS: Final = 12.0
-"""Bytes and hours until the disk is full, below which this is a problem."""
+"""The disk is also a problem if it will be full within this many hours."""
 
 _FEWEST_SAMPLES: Final = 11
-"""The rate at which the disk fills up is known after ten minutes."""
+"""How many samples show the rate at which the disk fills up. With one per minute, that takes ten minutes."""
 
 
 class DiskHistory:
@@ -21,12 +22,15 @@ class DiskHistory:
     def __init__(self) -> None:
         self._samples: deque[tuple[float, int]] = deque(maxlen=60)
         self._rate = 0.0
-        """The bytes per second by which it shrinks."""
+        """The bytes per second by which the free space shrinks."""
         self.can_judge = False
-        """Whether it knows that rate, or has seen the lack of space itself."""
+        """Whether there is enough data for a result: the rate is known, or the disk has been nearly full."""
 
     def problem(self, free: int | None, now: float) -> str:
-        """Return what is wrong, or an empty text. ``free`` is the free space in bytes."""
+        """Add a measurement of the ``free`` bytes.
+
+        Return a sentence about the lack of space, or an empty text.
+        """
         if free is None:
             return ""
         if not self._samples or now - self._samples[-1][0] >= 60:
@@ -42,7 +46,10 @@ class DiskHistory:
 
 
 def _steady_rate(samples: Sequence[tuple[float, int]]) -> float:
-    """Return the bytes per second in the slowest third of the time, so that one large file does not count."""
+    """Return the bytes per second by which the free space shrinks, in the slowest third of the samples.
+
+    So a single large file, which affects only one third, does not look like steady growth.
+    """
     if len(samples) < _FEWEST_SAMPLES:
         return 0.0
     bounds = (samples[(len(samples) - 1) * third // 3] for third in range(4))

@@ -1,4 +1,9 @@
-"""For how long the sidecar has seen no lasting leader. One that fails within seconds ends no outage."""
+"""Whether the cluster keeps electing leaders that fail within seconds.
+
+Each new leader would end the problem ``no_leader`` before it fires, although writes hardly work. So this
+module adds up the time without a leader until one has lasted. ``trends.py`` feeds it, and ``no_leader`` reads
+it.
+"""
 
 from __future__ import annotations
 
@@ -8,11 +13,11 @@ from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.states import NEVER
 
 _LASTING: Final = 5.0
-"""Seconds for which a leader must stay to end an outage."""
+"""Seconds for which a leader must stay in office to end an outage. Until then, it is short-lived."""
 _OUTAGE: Final = 20.0
-"""Seconds without a leader that are more than a failover."""
+"""Seconds without a lasting leader that are too long for a normal failover."""
 _MANY: Final = 6
-"""Short-lived leaders in a row that are more than a rolling restart."""
+"""The number of short-lived leaders in a row that a rolling restart can't explain."""
 
 
 class Elections:
@@ -21,23 +26,29 @@ class Elections:
     def __init__(self) -> None:
         self._updated_at: float | None = None
         self._led_since: float | None = None
-        """Since when there is a leader. None: there is none."""
+        """Since when the present leader is known. None without a leader."""
         self._lasted_at = NEVER
         """When there last was a lasting leader."""
         self._missing = 0.0
-        """The seconds without a leader since then."""
+        """The seconds without a leader that serves requests, since the last lasting leader."""
         self._first_gap = 0.0
-        """Of these, the seconds until the next leader was elected. 0 until then."""
+        """The part of ``_missing`` before the first new leader was elected. 0 until one is."""
         self._unserved = 0.0
-        """Of these, the seconds with the present leader. They prove nothing until it has failed."""
+        """The part of ``_missing`` in which the present leader served no requests.
+
+        It counts if that one fails.
+        """
         self._changes = self._short_lived = 0
-        """All leader changes, and those since the last lasting leader."""
+        """The number of all leader changes, and of those since the last lasting leader."""
         self._first_change_at = self._last_change_at = NEVER
         self.changing_since: float | None = None
-        """Since when leaders keep replacing each other within seconds, even without a pause between them."""
+        """Since when leaders keep replacing each other within seconds, even without a gap.
+
+        None: they do not.
+        """
 
     def count_changes(self, total: int, now: float) -> None:
-        """Take the number of all leader changes that the node has seen."""
+        """Update ``changing_since`` from ``total``, the number of leader changes that the node has seen."""
         if total > self._changes:
             if not self._short_lived:
                 self._first_change_at = now
@@ -52,10 +63,11 @@ class Elections:
     def update(
         self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool, serves: bool
     ) -> None:
-        """Add the leader that the node has named since ``leader_since``, at the observed time ``now``.
+        """Record the ``leader`` at the observed time ``now``. The node has named it since ``leader_since``.
 
-        Unless it ``serves`` requests, it must stay longer: an API can name a server that fails
-        to become active. After that time, the checks of an unresponsive leader have fired.
+        A leader that ``may_have_restarted`` counts as missing. A leader is lasting after 5 s if it ``serves``
+        requests. Otherwise it needs 20 s, because an API can name a server that then fails to become active.
+        After that time, the checks for an unresponsive leader have fired.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
         if leader.exists and leader_since > self._lasted_at:  # it may be down again already
@@ -75,10 +87,13 @@ class Elections:
 
     @property
     def keep_failing(self) -> bool:
-        """Whether an outage has gone on after a short-lived leader. One more election is not enough."""
+        """Whether the cluster has been without a leader for another 20 s after a short-lived one.
+
+        The gap before that first new leader does not count, and a single further election is too short.
+        """
         return self._missing - self._unserved - (self._first_gap or self._missing) >= _OUTAGE
 
     @property
     def has_unproven_leader(self) -> bool:
-        """Whether a leader has followed an outage, but has not lasted yet."""
+        """Whether there is a new leader after an outage of 20 s or more, but it has not lasted yet."""
         return self._led_since is not None and self._missing >= _OUTAGE

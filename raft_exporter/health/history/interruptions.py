@@ -15,13 +15,19 @@ from raft_exporter.cluster.states import NEVER
 _WINDOW: Final = 300.0
 """Seconds for which an interruption counts after its end."""
 _SHORTEST: Final = 2.0
-"""Seconds below which neither an interruption, nor the time between two of them, counts."""
+"""Seconds below which an interruption does not count. Two that are closer together count as one."""
 _MOST_RESTARTS: Final = 5
-"""In a larger cluster, a rolling restart is not expected to hit the leader more often within the window."""
+"""The most interruptions that a rolling restart is expected to cause within the window, in any cluster."""
 _MARGIN: Final = 2
-"""Interruptions that a page needs beyond those of a rolling restart. One of them can be a slow return."""
+"""How many more interruptions than a rolling restart explains are needed for a page.
+
+One of these can still be routine: a restarted server that is slow to return.
+"""
 _SHARE: Final = 0.25
-"""The share of the time that the interruptions must take, apart from the longest one."""
+"""The share of the time from the first to the last interruption that they must fill to count as recurring.
+
+The longest interruption is left out of both.
+"""
 _CALM: Final = 60.0
 """Seconds without an interruption after which the page ends."""
 
@@ -39,14 +45,16 @@ class Interruptions:
         self._spans: deque[tuple[float, float]] = deque()
         """The start and the end of each interruption, as observed times. The last one can be open."""
         self.recurring_since: float | None = None
-        """The start of the first interruption of those that recur. None if they do not."""
+        """When the first of the recurring interruptions began. None if interruptions do not recur."""
 
     def update(self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER) -> None:
-        """Add the state at the observed time ``now``. ``since`` is the start of the open interruption.
+        """Record whether writes are interrupted at the observed time ``now``.
 
-        ``paged_at`` is when an outage last had another page. Earlier interruptions raise no second one,
-        because that would outlast the first, and arrive after the repair. For example, a disk that keeps
-        hanging only raises ``leader_stalled``.
+        ``since`` is the start of the present interruption, or None without one. ``voters`` is their number.
+
+        ``paged_at`` is when a different check last paged for an outage. Interruptions that began before then
+        raise no second page, because that would outlast the first one, and arrive after the repair. For
+        example, a disk that keeps hanging only raises ``leader_stalled``.
         """
         spans = self._spans
         if since is not None:
@@ -66,7 +74,10 @@ class Interruptions:
 
 
 def _take_much_time(spans: list[tuple[float, float]]) -> bool:
-    """Leave out the longest one. Otherwise, a few short elections after a long outage would page again."""
+    """Return whether the interruptions fill at least a quarter of the time from the first to the last.
+
+    The longest one is left out. Otherwise, a few short elections after a long outage would page again.
+    """
     lengths = [end - start for start, end in spans]
     longest, whole = max(lengths), spans[-1][1] - spans[0][0]
     return sum(lengths) - longest >= _SHARE * (whole - longest)

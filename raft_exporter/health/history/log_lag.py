@@ -1,4 +1,9 @@
-"""How far the log of each member is behind that of the leader."""
+"""How far each member's log is behind the leader's, and whether a member that was away has caught up.
+
+Lag is measured in seconds, not in entries: how long ago the leader first had an entry that the member still
+lacks. ``trends.py`` feeds :class:`LogHistory`. The standing of the voters, the checks about replication and
+the restart advice read it.
+"""
 
 from __future__ import annotations
 
@@ -14,10 +19,16 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import NEVER, Reason, State
 
 CAUGHT_UP: Final = 3.0
-"""Seconds that the log of a member can be behind. The indexes are known to within a second or two."""
+"""The most seconds by which a member's log can be behind, and still count as caught up.
+
+The sidecar knows the log indexes only to within a second or two.
+"""
 
 CATCH_UP_TIME: Final = 75.0
-"""Seconds that a member gets to catch up, besides those for its restart. 500 MB at 100 Mbit/s take 40."""
+"""Seconds that a returning member gets to catch up with the leader, in addition to those for its restart.
+
+For comparison, a snapshot of 500 MB takes 40 s at 100 Mbit/s.
+"""
 
 TRAILING_LOGS: Final = 10_240
 """The entries that a leader keeps after a snapshot, unless the server reports its setting."""
@@ -25,16 +36,25 @@ TRAILING_LOGS: Final = 10_240
 _BATCH: Final = 64
 """The entries that the leader sends at once (``MaxAppendEntries``)."""
 _STANDSTILL: Final = 6
-"""Seconds. Some followers report their logs only every 5 s."""
+"""Seconds for which a log index must stay the same to stand still.
+
+Some followers report it only every 5 s.
+"""
 
 _SAMPLES: Final = 60
-"""Seconds over which a follower has to catch up with the leader."""
+"""The length of the history, with one sample per second. A lagging follower has this long to gain ground."""
 
 _REPORTED: Final = 12.0
-"""Seconds. Some followers report their logs only to the leader, every 5 s, and the sidecar asks it."""
+"""Seconds for which a member's reported log index counts as recent.
+
+Some followers report their index only to the leader, every 5 s, and the sidecar then has to ask the leader.
+"""
 
 _STARTED: Final = 15.0
-"""Seconds after its return within which a member gets entries or a snapshot: the leader waits up to 10 s."""
+"""Seconds after its return until a member whose log was never known counts as caught up.
+
+By then, the member gets entries or a snapshot, because the leader waits up to 10 s before it sends again.
+"""
 
 
 class LogPositions(NamedTuple):
@@ -56,14 +76,14 @@ class LogHistory:
         self._samples: deque[tuple[float, int, dict[str, int]]] = deque(maxlen=_SAMPLES)
         self._term = 0
         self._away_at: dict[str, float] = {}
-        """When each member was last down or new, or began to install a snapshot, until it has caught up."""
+        """For each member that has not caught up: when it was last down or new, or began a snapshot."""
         self._catching_up: set[str] = set()
         self._had_log: set[str] = set()
-        """The members whose logs are known, or were known when they left."""
+        """The members whose log index is known, or was known when they went down."""
         self.needing_snapshot: set[str] = set()
-        """The ``returning`` members that have reported a snapshot, or whose logs show one."""
+        """The ``returning`` members that install a snapshot, or whose log index shows that they need one."""
         self.behind: dict[str, float | None] = {}
-        """The seconds that each member was behind the leader at its last report, at most 60.
+        """By member id, how many seconds its last reported log was behind the leader's, at most 60.
 
         None if that is unknown: an old index proves nothing, and neither does one from before a restart.
         """
@@ -135,7 +155,10 @@ class LogHistory:
         return self._samples[-1][1] - index > logs.trailing_logs
 
     def _has_jumped(self, peer: str) -> bool:
-        """Return whether a log stood still, grew by many entries at once, and stood still again."""
+        """Return whether a member's log stood still, grew by over a batch at once, and stood still again.
+
+        That is how an installed snapshot looks from outside.
+        """
         indexes = (logs[peer] for at, _, logs in self._samples if peer in logs and at > self._away_at[peer])
         runs = [(index, len(list(run)) > _STANDSTILL) for index, run in groupby(indexes)]
         return any(stood and stands and new - old > _BATCH for (old, stood), (new, stands) in pairwise(runs))
@@ -166,7 +189,10 @@ class LogHistory:
             self._catching_up.add(member.server.id)
 
     def is_catching_up(self, peer: str) -> bool:
-        """Return whether a member has been behind the leader since it returned or joined."""
+        """Return whether a member has returned or joined, and evidence shows that it has not caught up.
+
+        It is behind the leader, installs a snapshot, or may have lost its log.
+        """
         return peer in self._catching_up
 
     @property
@@ -179,13 +205,14 @@ class LogHistory:
         return now - self._away_at[peer] if peer in self._catching_up else 0.0
 
     def returns_for(self, peer: str, now: float) -> float:
-        """Return the seconds since a member that is ``returning`` was down or new."""
+        """Return the seconds since a member was last down or new. The member must be in ``returning``."""
         return now - self._away_at[peer]
 
     def lagging(self, now: float) -> Iterator[tuple[str, float]]:
-        """Yield each follower that does not catch up, with the seconds that it is behind, at most 60.
+        """Yield each follower that is not catching up, with the seconds by which it is behind, at most 60.
 
-        A follower that returned in the last minute can still catch up.
+        A follower is not catching up if its gap in entries has shrunk by less than a tenth in the last
+        minute. One that returned within that minute is left out, because it can still catch up.
         """
         if not self._samples:
             return
@@ -195,7 +222,7 @@ class LogHistory:
                 yield peer, now - self.exceeded_at(index, now)
 
     def has_minute_of(self, peer: str) -> bool:
-        """Return whether the log of a follower is known at both ends of a whole minute."""
+        """Return whether the history spans a full minute, and has the follower's log index at both ends."""
         return len(self._samples) == _SAMPLES and peer in self._samples[0][2] and peer in self._samples[-1][2]
 
     def exceeded_at(self, index: int | None, now: float) -> float:
@@ -206,7 +233,7 @@ class LogHistory:
 
     @property
     def growth(self) -> float:
-        """The new entries per second in the last minute."""
+        """The entries per second by which the leader's log has grown in the last minute."""
         if len(self._samples) < 2:
             return 0.0
         (start, first, _), (end, last, _) = self._samples[0], self._samples[-1]
@@ -223,7 +250,7 @@ class LogHistory:
 
 
 def has_answered(member: Member, now: float) -> bool:
-    """Return whether a recent answer of the member contains the last index of its log.
+    """Return whether a member is online, and its last log index was reported lately.
 
     This excludes a member that installs a snapshot, because its log is not expected to grow.
     """
@@ -259,10 +286,10 @@ def _newest_term(logs: LogPositions, now: float) -> int:
 
 
 def _last_log_index(logs: LogPositions, term: int, now: float) -> int | None:
-    """Return the last log index of the leader, as far as it is known.
+    """Return the leader's last log index, as far as it is known.
 
-    It has all entries that this node knows as committed. If no source names the leader, use the longest
-    recent log of the newest ``term``.
+    The leader has all entries that this node knows to be committed, so the node's commit index is a lower
+    bound. If no source names the leader, use the longest recent log of the newest ``term``.
     """
     leader, status = logs.leader, logs.status
     indexes = []

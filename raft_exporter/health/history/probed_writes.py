@@ -19,7 +19,7 @@ class ProbedWrites(Struct, frozen=True):
     """What the write probes show at one moment. Times are observed times. By default, no probe runs."""
 
     is_on: bool = False
-    """A sidecar has the probe turned on, even if it can't tell."""
+    """At least one sidecar has the write probe turned on, even if its result is "can't tell"."""
     work: bool = False
     """More probes work than fail or are slow."""
     failing_since: float | None = None
@@ -27,9 +27,9 @@ class ProbedWrites(Struct, frozen=True):
     interrupted_since: float | None = None
     """Since when the probes through most voters fail or are slow."""
     none_works_since: float | None = None
-    """Since when a probe fails or is slow, while no other one works. One sidecar is enough for this."""
+    """Since when at least one probe fails or is slow, while no probe through any other voter works."""
     worked: tuple[float, float] | None = None
-    """The first and the last time of the probes that work at present."""
+    """For the probes that work at present: since when any of them works, and when one last succeeded."""
 
     @property
     def fail(self) -> bool:
@@ -43,14 +43,18 @@ class ProbedWrites(Struct, frozen=True):
 
 
 class VoterProbe(NamedTuple):
-    """The probe through one voter. ``since`` and ``worked_at`` are observed times."""
+    """The state of the write probe through one voter, with observed times in place of ages.
+
+    ``since`` is when the present result began, ``worked_at`` is the last success, and ``leads`` is whether
+    that voter is the leader.
+    """
 
     state: WriteProbeState
     since: float
     worked_at: float | None
     leads: bool
     is_out: bool
-    """Its server is down, sealed or cut off. That explains a failure, whatever the other servers do."""
+    """The voter's server is down, sealed or isolated. So its failed probe says nothing about the cluster."""
 
     @classmethod
     def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> VoterProbe:
@@ -60,7 +64,11 @@ class VoterProbe(NamedTuple):
 
 
 def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
-    """Count the probes of the voters whose sidecars report. None stands for a sidecar without the probe."""
+    """Combine the write probes of the voters into one result for the cluster.
+
+    ``reported`` has one item for each voter whose sidecar reports, and None if that sidecar has no probe.
+    ``voters`` is the number of all voters.
+    """
     probes = [probe for probe in reported if probe is not None]
     if not probes:
         return ProbedWrites()
@@ -80,7 +88,7 @@ def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
 
 
 def _since_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> float | None:
-    """Return since when enough of these probes fail to speak for the cluster. None if they are too few."""
+    """Return since when enough of these probes fail to show an outage of the cluster. None: too few fail."""
     oldest_first = sorted(failing, key=lambda probe: probe.since)
     for count in range(1, len(failing) + 1):
         if _are_most(oldest_first[:count], voters, abstentions):

@@ -1,13 +1,17 @@
-"""For how long this node has missed a leader that others have.
+"""For how long this node has had no leader, while other nodes have one.
 
-The other sidecars measure that too, but they start again when they restart.
+The other sidecars measure that too, but each starts from zero when it restarts. ``quorum_at_risk`` reads this
+count, so that a node which has long failed to rejoin gets no more time for it.
 """
 
 from __future__ import annotations
 
 
 class Rejoin:
-    """Adds up the seconds until the node has a leader again. An outage of the cluster pauses the count."""
+    """Counts the seconds in which only this node has no leader, in ``missed_leader_for``.
+
+    The count pauses while the whole cluster has no leader, and returns to 0 when the node has one again.
+    """
 
     def __init__(self) -> None:
         self.missed_leader_for = 0.0

@@ -1,4 +1,4 @@
-"""Whether the node's state machine applies the entries that wait for it."""
+"""Whether the node's state machine (FSM) applies the committed entries that wait in its queue."""
 
 from __future__ import annotations
 
@@ -8,18 +8,21 @@ class ApplyProgress:
 
     def __init__(self) -> None:
         self.stuck_since: float | None = None
-        """None: no entry is known to wait."""
+        """When the state machine last made progress, while entries wait for it.
+
+        None: no entry is known to wait.
+        """
         self.has_worked = False
-        """Whether it has been seen to work since its source was last missing."""
+        """Whether the state machine was idle or made progress since its queue length was last unknown."""
         self._last: tuple[int, int] | None = None
-        """The entries that waited, and the applied index."""
+        """The queue length and the applied index at the previous update."""
         self._worked_at = 0.0
 
     def update(self, pending: int | None, applied: int, now: float) -> None:
-        """Add the number of entries that are ``pending``, or None if it is unknown.
+        """Record the length of the state machine's queue, ``pending``, or None if it is unknown.
 
-        ``applied`` is the last index that Raft handed over. If it grows while the queue does not, or if the
-        queue gets shorter, the state machine works.
+        ``applied`` is the last index that Raft has handed to that queue. The state machine works if the queue
+        is empty or gets shorter, or if ``applied`` grows while the queue does not.
         """
         if pending is None:
             self.stuck_since, self.has_worked, self._last, self._worked_at = None, False, None, now

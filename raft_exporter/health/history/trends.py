@@ -1,4 +1,8 @@
-"""Feeds all histories from the cluster state. The health checks read them here."""
+"""All histories of one cluster, in one object.
+
+``pipeline.py`` calls :meth:`Trends.update` before it runs the health checks, which then read the histories
+here. This is the only module of its folder that reads the cluster state.
+"""
 
 from __future__ import annotations
 
@@ -22,10 +26,10 @@ from raft_exporter.health.inputs.certificates import CertificateHistory
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 CHURN: Final = 900.0
-"""Seconds in which leader changes are counted."""
+"""The window, in seconds, in which leader changes are counted."""
 
 _DROPPING: Final = 60.0
-"""Seconds after which dropped observations no longer count."""
+"""Seconds for which an observation that the observer has dropped counts as a problem."""
 
 _RECENT: Final = 600.0
 """Seconds for which a single error of the database counts as a problem."""
@@ -39,7 +43,7 @@ class Growth:
         self._times: deque[float] = deque()
 
     def within(self, seconds: float, value: int, now: float) -> int:
-        """Return how often it grew in the last ``seconds``, up to the present ``value``."""
+        """Record the counter's present ``value``. Return how often it has grown in the last ``seconds``."""
         if value > self._value:
             self._times.append(now)
         self._value = value
@@ -48,7 +52,7 @@ class Growth:
         return len(self._times)
 
     def forget(self) -> None:
-        """Count only later growth."""
+        """Forget the growth so far, so that only later growth counts."""
         self._times.clear()
 
 
@@ -65,20 +69,24 @@ class Trends:
         self.rejoin = Rejoin()
         self.voters = VoterCounts()
         self.dropped = 0
-        """How often the observer lately dropped observations."""
+        """How often the observer has reported dropped observations in the last minute."""
         self.store_errors = 0
-        """How often the database lately failed."""
+        """How often the database has failed in the last ten minutes."""
         self.state_machine = ApplyProgress()
         self.slow_commits = ""
+        """A sentence about slow commits, or an empty text if they are not slow."""
         self.disk = ""
-        """What is wrong with the time of the commits, and with the disk. Empty: nothing."""
+        """A sentence about a disk that is nearly full or filling up, or an empty text."""
         self._leader_changes, self._dropped, self._store_errors = Growth(), Growth(), Growth()
         self._commits = CommitTimes()
         self._disk = DiskHistory()
         self.disk_full_at = NEVER
         """When the disk was last full."""
         self.certificate_change: Sign | None = None
-        """What is new about the certificate of the node since it last had a leader."""
+        """How the node's certificate differs from the last one with which it had a leader.
+
+        None: it does not.
+        """
         self._certificates = CertificateHistory()
 
     @property
@@ -88,13 +96,16 @@ class Trends:
 
     @property
     def can_judge_disk(self) -> bool:
-        """Whether an empty ``disk`` is evidence that the disk does not fill up."""
+        """Whether the disk was measured for long enough to trust an empty ``disk``."""
         return self._disk.can_judge
 
     def update(
         self, state: ClusterState, now: float, sidecar: SidecarStatus, *, paged_at: float = NEVER
     ) -> None:
-        """Add the figures at the observed time ``now``. :class:`Interruptions` needs ``paged_at``."""
+        """Update all histories at the observed time ``now``.
+
+        ``paged_at`` is when a check last paged for an outage: see :meth:`Interruptions.update`.
+        """
         if not state.isolated:  # all changes that an isolated node missed count as one
             self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
         self.voters.update(len(state.members.voters), now)
@@ -119,7 +130,8 @@ class Trends:
         since = min((start for start in starts if start is not None), default=None)
         self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
         if self.interruptions.recurring_since is not None:
-            self._leader_changes.forget()  # that page tells of them, so no ticket follows it
+            # The page about recurring interruptions explains these leader changes. No ticket must follow.
+            self._leader_changes.forget()
         self._update_members(state, leader, now)
 
     def _update_members(self, state: ClusterState, leader: Leadership, now: float) -> None:
@@ -137,7 +149,8 @@ class Trends:
         self.rejoin.update(
             now, is_leaderless=is_leaderless(state, leader, now), others_have_leader=any(named)
         )
-        # After a late heartbeat, a node names a former leader, whose last entries will never arrive.
+        # After a late heartbeat, the node can name a former leader. That leader's last entries will never be
+        # replicated, so the other logs must not be compared with its log.
         has_stepped_down = leader.id in reports and reports[leader.id].denies_leading
         logs = LogPositions(
             members=state.members,
@@ -150,7 +163,10 @@ class Trends:
 
 
 def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:
-    """Return what the write probes show. ``own`` is that of this sidecar, and None if it is off."""
+    """Return what the write probes of all voters' sidecars show.
+
+    ``own`` is the state of this sidecar's probe, or None if it is off.
+    """
     if state.was_removed or state.identities.is_outsider:
         return ProbedWrites()
     reports, voters = state.reports.latest(), state.members.voters
@@ -168,7 +184,7 @@ def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) 
 
 
 def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
-    """Return since when no leader serves, by the evidence besides the write probes. None if one may serve.
+    """Return since when no leader serves, without regard to the write probes. None if a leader may serve.
 
     The followers name a leader that has paused until their election timeout, which can be 10 s. So a leader
     that does not answer counts like a missing one.

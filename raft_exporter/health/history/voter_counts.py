@@ -1,4 +1,8 @@
-"""How many voters the cluster has had lately."""
+"""How many voters the cluster has had lately.
+
+The check for frequent leader changes uses this, because a rolling restart can change the leader once per
+voter.
+"""
 
 from __future__ import annotations
 
@@ -14,5 +18,5 @@ class VoterCounts:
         self._seen_at[voters] = now
 
     def most(self, seconds: float, now: float) -> int:
-        """Return the highest number in the last ``seconds``."""
+        """Return the highest number of voters in the last ``seconds``."""
         return max((count for count, at in self._seen_at.items() if now - at < seconds), default=0)
