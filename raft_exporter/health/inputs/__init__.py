@@ -1,1 +1,1 @@
-"""What the checks need besides the cluster state: the sidecar's status, and the words of its system."""
+"""What the health checks need besides the cluster state: the sidecar's status, and its system's wording."""

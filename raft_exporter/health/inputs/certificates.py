@@ -1,4 +1,8 @@
-"""The certificate of the node's API, and how it differs from the last one that worked."""
+"""The certificates that the health checks know about, and whether the node's certificate has changed.
+
+The sources read the certificate of the node's API, and the sidecar's own TLS files. The checks warn before
+these expire, and can name a new certificate as the reason why a node has no leader.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +22,7 @@ class Certificate(Struct, frozen=True):
 
     @property
     def lifetime(self) -> float:
-        """The seconds for which it is valid in total."""
+        """The certificate's total validity in seconds, from its start to its end."""
         return self.unix_end - self.unix_start
 
 
@@ -39,16 +43,21 @@ class CertificateFile(Struct, frozen=True):
 
 
 class CertificateHistory:
-    """Remembers the last certificate with which the node had a leader.
+    """Remembers the last certificate with which the node had a leader, to compare later ones with it.
 
-    The other servers can reject a certificate that the sidecar accepts: they expect a different name.
+    The other servers can reject a renewed certificate that the sidecar accepts, for example because they
+    expect a name that it lacks.
     """
 
     def __init__(self) -> None:
         self._worked: Certificate | None = None
 
     def change(self, present: Certificate | None, *, has_leader: bool) -> Sign | None:
-        """Return what is new about the certificate of a node that has no leader."""
+        """Return how the node's ``present`` certificate differs from the last one with which it had a leader.
+
+        The result is a lost DNS name or a different issuer, or None. Call this at each update: while the node
+        ``has_leader``, its present certificate becomes the one to compare with.
+        """
         if has_leader:
             self._worked = present or self._worked
         if present is None or self._worked is None:

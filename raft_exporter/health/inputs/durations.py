@@ -1,4 +1,4 @@
-"""Durations in the texts of problems."""
+"""Formats durations for the texts of alerts and problems."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from math import ceil
 
 
 def in_words(seconds: float) -> str:
-    """Return a duration in its largest unit."""
+    """Return a rough duration, such as ``5 hours``, in the largest unit of which it has at least two."""
     for unit, length in (("days", 86_400), ("hours", 3_600), ("minutes", 60)):
         if seconds >= 2 * length:
             return f"{seconds / length:.0f} {unit}"
@@ -14,7 +14,7 @@ def in_words(seconds: float) -> str:
 
 
 def rounded_up(seconds: float) -> str:
-    """Return a duration that is never too short."""
+    """Return an estimate that is rounded up, such as ``about 4 minutes``."""
     if seconds < 60:
         return "less than a minute"
     if seconds < 180:
@@ -32,5 +32,5 @@ def exactly(seconds: float) -> str:
 
 
 def expiry(seconds_left: float) -> str:
-    """Return the end of a sentence about a token or a certificate."""
+    """Return ``expires in 5 hours`` or ``has expired``, to end a sentence about a token or a certificate."""
     return f"expires in {in_words(seconds_left)}" if seconds_left > 0 else "has expired"

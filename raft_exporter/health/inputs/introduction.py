@@ -1,4 +1,8 @@
-"""What the other sidecars tell a sidecar that does not know its node, such as that of a new, sealed pod."""
+"""Which member a sidecar belongs to, according to the other sidecars, while it does not know its node's id.
+
+For example, the sealed server of a new pod does not report its id. The other sidecars then name the member
+that they expect at that address (``sources/sidecars/introductions.py``).
+"""
 
 from __future__ import annotations
 
@@ -8,7 +12,8 @@ from msgspec import Struct
 class PresumedMember(Struct, frozen=True):
     """The member that the other sidecars expect on this host.
 
-    It only labels and mutes the problems of this node. The sidecar still has no report, and no vote.
+    This sidecar uses it only to label and mute the alerts about its own node. It still has no report, and no
+    vote.
     """
 
     id: str = ""
@@ -16,4 +21,4 @@ class PresumedMember(Struct, frozen=True):
     is_down: bool = False
     """The other sidecars report the member as down, so they notify about it."""
     is_muted: bool = False
-    """It has an override that is not a maintenance."""
+    """The member has an override that is not a maintenance."""

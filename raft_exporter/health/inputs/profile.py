@@ -1,4 +1,8 @@
-"""What differs between systems in the advice of the sidecar."""
+"""The wording that differs between systems in the sidecar's advice, such as how to start or unseal a server.
+
+The health checks name no system. Their texts have placeholders instead, which ``templates.py`` fills from the
+:class:`Profile` of the node's system.
+"""
 
 from __future__ import annotations
 
@@ -9,9 +13,11 @@ from msgspec import Struct
 
 
 class Profile(Struct, frozen=True, forbid_unknown_fields=True):
-    """The words for one system. A first step includes one as ``{start}``, and omits an empty one.
+    """The wording and the traits of one system.
 
-    The defaults fit any service with hashicorp/raft. ``config/profiles.yml`` has the others.
+    The template of a first step includes a text by its field name, such as ``{start}``. An empty text is left
+    out. The defaults fit any service with hashicorp/raft, and ``config/profiles.yml`` has the values for the
+    other systems.
     """
 
     command: str = ""
@@ -26,15 +32,15 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
     start_if_down: str = "Start {it} if necessary."
-    """The end of a repair that the server may have survived."""
+    """The last sentence of a repair after which the server may or may not still be running."""
     boot: str = "start it"
-    """How to get the server of a host back that is off."""
+    """How to get a powered-off host's server back. It completes the sentence "If a host is off, ..."."""
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
     unseal_too: str = ""
-    """What to do about sealed servers, if others are down."""
+    """What to do about the sealed servers, if other servers are down at the same time."""
     with_keys: str = ""
-    """What the operator needs before a restart."""
+    """A clause that is added to the advice to restart, such as ", with the unseal keys ready"."""
     after_start: str = ""
     """What a server needs after each start."""
     trailing_logs: str = "Raise TrailingLogs on the leader (raft.ReloadConfig)."
@@ -42,7 +48,10 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     remove_peer: str = "remove the id {id} from the Raft configuration"
     """How to remove a dead member."""
     remove_address: str = ""
-    """The same if the sidecar knows only its address, and the command needs other words then."""
+    """Replaces ``remove_peer`` if the sidecar knows only the member's address.
+
+    Empty: the command is the same.
+    """
     join: str = "Let {member} join the cluster."
     """How a server that runs without data becomes a member."""
     rejoin: str = "start it, and let it rejoin"
@@ -56,22 +65,22 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     join_gossip: str = "join the gossip of {other_hosts}"
     retry_join: str = "retry_join"
     old_data: str = ""
-    """What can keep a server from starting with data that it has not used for long."""
+    """A warning about what can keep a server from starting with data that it has not used for a long time."""
     peers_file: str = (
         "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
     )
     """The file from which a server reads the new members after a lost quorum. Empty if it reads none."""
     other_recovery: str = ""
-    """How to recover without that file."""
+    """How to recover from a lost quorum if the system reads no ``peers_file``."""
     restore: str = "Set up a new cluster with empty data directories, and restore your latest backup into it."
     """How to get the data back if no member has it."""
     id_file: str = ""
     """The file with the id of a server, if its API names servers by their addresses without a token."""
     non_voter_setting: str = "the setting that lets it join without a vote"
     instead: Mapping[str, str] = {}
-    """Parts of the steps that do not work where the server runs, each with the words that replace it."""
+    """Parts of first steps that do not work where the server runs, as in a pod, with their replacements."""
     released_steps: Mapping[str, str] = {}
-    """The name by which the alert rules of version 0.2.0 know a cause on this system, if it differs."""
+    """Maps the name of a cause to its name in the alert rules of version 0.2.0, if that differs here."""
 
     @property
     def unseal_command(self) -> str:

@@ -1,4 +1,7 @@
-"""What a sidecar knows about itself and its host."""
+"""What a sidecar knows about itself and its host, such as its settings, its token and the free disk space.
+
+``sidecar.py`` collects this for the health checks, which read it beside the cluster state.
+"""
 
 from __future__ import annotations
 
@@ -13,20 +16,20 @@ from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
-"""The reasons for a failed request to a server that runs without Raft. It calls itself sealed in each case.
+"""The values of ``node_failure`` for a server that runs, but whose Raft does not.
 
-Only the first one ends when you unseal it.
+The server calls itself sealed in all three cases, but unsealing it helps only with ``sealed``.
 """
 
 FULL_BELOW: Final = 2**20
 """Free bytes below which a disk is full."""
 
 CLOCK_DIFFERENCE: Final = 10.0
-"""Seconds of difference from which the clocks of two hosts are out of sync."""
+"""Seconds by which the clocks of two hosts must differ to be out of sync."""
 
 
 class SidecarStatus(Struct, frozen=True):
-    """What a sidecar reports about itself. ``store_errors`` is a counter."""
+    """The state of this sidecar and its host at one moment. ``store_errors`` counts the database errors."""
 
     reload_failed: bool = False
     store_errors: int = 0
@@ -40,21 +43,24 @@ class SidecarStatus(Struct, frozen=True):
     certificate_files: tuple[CertificateFile, ...] = ()
     """The sidecar's own client certificates and CAs."""
     api_sign: Sign | None = None
-    """What the node's API shows about a fault of the server."""
+    """The sign of a fault that the node's API shows, such as an expired certificate."""
     unix_time: float = 0.0
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""
     refused_token: str = ""
-    """What the system answers if it refuses the token of the sidecar."""
+    """A sentence that says that the server rejects the sidecar's token or login. Empty if it does not."""
     token_file: str = ""
     token_ends_in: float | None = None
-    """Seconds until the token of the sidecar ends, if that is soon and it can't be renewed."""
+    """Seconds until the sidecar's token expires, if that is soon and the token can't be renewed."""
     advice: Mapping[str, str] = {}
-    """How to meet a need on the system of the node, by its name, if that is not the usual way."""
+    """How to give a check the data that it needs, where this system differs from the usual advice.
+
+    The keys are the names of the needs in ``health/checks/needs.py``.
+    """
     server_dir: str = ""
-    """The directory with the folder ``raft`` of the node, if it is known."""
+    """The directory that contains the node's folder ``raft``. Empty if it is unknown."""
     data_owner: str = ""
-    """The user who owns that folder."""
+    """The user who owns the node's folder ``raft``. Empty if that is unknown."""
     profile: Profile = GO_SERVICE
     auto_unseal: bool | None = None
     """Whether the server unseals itself when it starts. None if that is unknown."""
@@ -65,15 +71,15 @@ class SidecarStatus(Struct, frozen=True):
     instance: str = ""
     """The name by which ``--system`` selects this sidecar, if it is an instance of the template unit."""
     introduction: PresumedMember = PresumedMember()
-    """Who the node is, while it does not report its id. Otherwise, it is empty."""
+    """The member that the other sidecars expect here, while the node does not report its id. Else empty."""
     is_remote: bool = False
     """The API of the node is on another host, or in another container."""
     api_may_wait: bool = False
-    """The endpoint of the node can wait for other members before it answers."""
+    """The node's API may wait for other members before it answers, so a timeout may not be its fault."""
     node_failure: str = ""
     """The kind of ``node_error``, such as ``sealed``."""
     clocks: Mapping[str, float] = {}
-    """By how many seconds the clock of each member's sidecar is ahead."""
+    """The seconds by which the clock of each other sidecar is ahead of this one's, by member id."""
     booted_at: float = 0.0
     """The Unix time at which this host booted, or 0."""
     uses_reports: bool = True
@@ -87,7 +93,7 @@ class SidecarStatus(Struct, frozen=True):
 
     @property
     def expired_api_file(self) -> CertificateFile | None:
-        """The certificate or the CA for the node's API, if it has expired, and the API fails."""
+        """The sidecar's expired client certificate or CA for the node's API, if requests to that API fail."""
         files = (file for file in self.certificate_files if self.node_error and file.key.startswith("node."))
         return next((file for file in files if file.certificate.unix_end <= self.unix_time), None)
 

@@ -1,4 +1,8 @@
-"""What each sign of a cause means. The health checks and ``doctor`` take it from here."""
+"""What each sign means: the kind of failure that it shows, and the texts for it.
+
+A sign is an observation that shows a cause, such as a failed DNS lookup (``Sign`` in
+``cluster/evidence.py``). The health checks, the restart advice and ``doctor`` all read this one table.
+"""
 
 from __future__ import annotations
 
@@ -17,17 +21,21 @@ class Failure(Enum):
     """What fails if a member has a sign."""
 
     MEMBERSHIP = auto()
-    """It runs outside the cluster, and needs a leader to join it."""
+    """The member runs outside the cluster, and needs a leader to join it."""
     CONNECTIONS = auto()
-    """Other hosts can't connect to it, even if it is online."""
+    """Other hosts can't connect to the member, even if its state is online."""
     INVALID_CERTIFICATE = auto()
-    """All servers and clients reject its certificate."""
+    """All servers and clients reject the member's certificate."""
     UNTRUSTED_CERTIFICATE = auto()
-    """The sidecar rejects its certificate. The sidecar's own settings can be the cause."""
+    """The sidecar rejects the member's certificate. The sidecar's own settings can be the cause."""
 
 
 class Meaning(Struct, frozen=True, kw_only=True):
-    """One row. ``summary`` and ``step`` are the templates of the cause, which has the name of the sign."""
+    """What one sign means.
+
+    Each sign in the table becomes a cause with the same name. ``summary`` and ``step`` are the templates for
+    that cause's texts.
+    """
 
     failure: Failure
     summary: str
@@ -87,7 +95,10 @@ MEANINGS: Final = {
         at_raft_port=("{host} does not resolve on this host", "check its DNS record, and the resolver"),
     ),
 }
-"""If a member has several signs, the first row wins. A sign that proves no cause by itself has no row."""
+"""The meaning of each sign. If a member has several signs, the first row wins.
+
+A sign that proves no cause by itself has no row.
+"""
 
 
 def signs_of(failure: Failure) -> tuple[Sign, ...]:

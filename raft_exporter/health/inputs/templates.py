@@ -1,4 +1,7 @@
-"""Puts the members that a text is about, and the words of their system, into that text."""
+"""Fills the placeholders in the texts of checks and causes, with member names and the system's wording.
+
+For example, ``{member} {is} sealed. {unseal}`` becomes "n2 is sealed. Unseal n2.".
+"""
 
 from __future__ import annotations
 
@@ -18,13 +21,13 @@ from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
-"""A first step stops a voter that still runs only with this condition."""
+"""The condition that a first step adds whenever it tells the operator to stop a running voter."""
 _ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
 _SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}
 _ANY_OTHER: Final = "any other voter"
 _ANY_SERVER: Final = Server("ID", "")
 _MOST_OTHERS: Final = 2
-"""More other voters than these are not listed."""
+"""The most voters that ``{others}`` names. With more, it says "any other voter"."""
 _COMMAND: Final = re.compile(
     r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan|setup(?= --replace))"
 )
@@ -38,15 +41,15 @@ class TemplateContext(Struct, frozen=True):
 
     names: Sequence[str]
     located: Sequence[str] = ()
-    """The names with their hosts."""
+    """The ``names`` with their hosts, such as ``n2 (10.0.0.2)``."""
     others: str = _ANY_OTHER
     profile: Profile = GO_SERVICE
     is_name: bool = True
-    """Otherwise, it is a description such as "a voter", which gets a capital letter in a title."""
+    """False if ``names`` has only a description such as "a voter". That is capitalized to start a text."""
     server: Server = _ANY_SERVER
-    """The first member, for a command. ``{one}`` is its name, and ``{id}`` its id."""
+    """The first of the members, for a command that takes only one. ``{one}`` is its name, ``{id}`` its id."""
     other_voters: Sequence[Server] = ()
-    """``{other_hosts}`` are their hosts, for a command."""
+    """The voters that the text is not about. ``{other_hosts}`` lists their hosts, for a command."""
 
     @classmethod
     def of(
@@ -56,7 +59,10 @@ class TemplateContext(Struct, frozen=True):
         sidecar: SidecarStatus,
         peers: Collection[str],
     ) -> TemplateContext:
-        """Return the words for some members. This node need not be a member, and its id can be empty."""
+        """Return the context for a text about the members ``peers``.
+
+        ``peers`` can have this node's id even if the node is not a member, or an empty id if that is unknown.
+        """
         if not peers:
             return cls(["a voter"], profile=sidecar.profile, is_name=False)
         names = {peer: name_of(peer) for peer in sorted(peers, key=name_of)}
@@ -74,12 +80,12 @@ class TemplateContext(Struct, frozen=True):
         )
 
     def text(self, template: str) -> str:
-        """Return a text with the names."""
+        """Return a summary or a title with its placeholders filled."""
         found = self._filled(template, self.names)
         return found if self.is_name else found[:1].upper() + found[1:]
 
     def step(self, template: str) -> str:
-        """Return a first step. Where it first names the members, it also says where they are."""
+        """Return a first step with its placeholders filled. The first ``{member}`` also names the hosts."""
         return self._filled(template, self.located or self.names)
 
     def _filled(self, template: str, first: Sequence[str]) -> str:
@@ -104,12 +110,15 @@ class TemplateContext(Struct, frozen=True):
 
 
 def for_system(text: str, system: str) -> str:
-    """Return a text whose commands select a system, unless that is empty."""
+    """Return ``text`` with ``--system`` added to its raft-exporter commands, unless ``system`` is empty."""
     return _COMMAND.sub(lambda found: f"{found[0]} --system {shlex.quote(system)}", text) if system else text
 
 
 def _located(members: Mapping[str, Member], peer: str, name: str, hosts: Sequence[str]) -> str:
-    """Return a name with its host, unless it shows the host already. Members on one host get their port."""
+    """Return a member's name with its host, such as ``n2 (10.0.0.2)``.
+
+    The host is left out if the name already shows it. Members that share a host get their port too.
+    """
     address = members[peer].server.address if peer in members else ""
     where = address if hosts.count(host_of(address)) > 1 else host_of(address)
     return name if not where or name in {address, where, where.partition(".")[0]} else f"{name} ({where})"

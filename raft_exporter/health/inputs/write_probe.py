@@ -14,11 +14,18 @@ from raft_exporter.cluster.states import NEVER
 INTERVAL: Final = 5.0
 """Seconds between two probes. With 15 s, most pauses of an overloaded leader fall between two probes."""
 SLOW_AFTER: Final = 2.0
-"""Seconds after which an open probe is slow. A write that is sent into a short pause often still succeeds."""
+"""Seconds after which an unanswered probe counts as slow.
+
+A write that is sent during a short pause often succeeds before its timeout. Without this limit, such pauses
+would go unnoticed.
+"""
 FAILED_AFTER: Final = 5.0
 """Seconds after which an open probe has failed."""
 BRIEF_REFUSAL: Final = 10.0
-"""Seconds for which a server can refuse a valid token. Some do so while they become the leader."""
+"""Seconds for which a rejected token need not be invalid.
+
+Some servers reject valid ones as they take over.
+"""
 
 
 class WriteProbeLog:
@@ -35,9 +42,9 @@ class WriteProbeLog:
         self._working_since: float | None = None
         """Since when all probes have worked, and none of them was slow."""
         self._failing_since: float | None = None
-        """When the first probe was sent that has failed since the last one that worked."""
+        """When the first of the probes was sent that have failed since the last success."""
         self._refused_since: float | None = None
-        """Since when no probe can tell."""
+        """Since when each probe has ended with "can't tell", as when the server rejects the token."""
 
     def sent(self, now: float) -> None:
         """Record the start of a probe."""
@@ -67,11 +74,14 @@ class WriteProbeLog:
                 self._refused_since = now
 
     def missed(self) -> None:
-        """Record that the sidecar was paused. The probes around a pause prove nothing about it."""
+        """Record that the sidecar was paused.
+
+        Writes may have failed meanwhile, so the run of successes ends.
+        """
         self._working_since = None
 
     def is_refused(self, now: float) -> bool:
-        """Return whether the probes have been unable to tell for longer than a change of the leader takes."""
+        """Return whether the probes have ended with "can't tell" for longer than a leader change explains."""
         return self._refused_since is not None and now - self._refused_since >= BRIEF_REFUSAL
 
     def state(self, now: float) -> WriteProbeState:
