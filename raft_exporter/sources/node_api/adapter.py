@@ -1,4 +1,9 @@
-"""The base class of the adapters, and the functions that they share."""
+"""The base class of the adapters, and the functions that they share.
+
+An adapter knows one system's API. In each poll, ``source.py`` calls :meth:`Adapter.ask`, which sends the
+requests and returns the evidence. The class attributes describe the system to the probes, to ``setup``, and
+to the generators of the docs.
+"""
 
 from __future__ import annotations
 
@@ -31,15 +36,16 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
 EVERY: Final = 10
-"""In each tenth turn, an adapter requests and reports everything, also what did not change."""
+"""In one of this many polls, an adapter requests and reports everything, even what has not changed."""
 OPTIONAL_SHARE: Final = 0.5
-"""The share of the timeout for a request that can take long, and that a turn does not need."""
+"""The share of a poll's timeout that an optional request may take, so that it can't make the poll fail."""
 MAX_JSON: Final = 512 * 1024
 """The maximum size of a JSON response in bytes. Python objects can take 50 times as much memory."""
 
 _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
 """The valid range in seconds. hashicorp/raft does not accept less than five milliseconds."""
 NO_SETTING: Final = "no setting adds it: the server does not report it"
+"""The advice for a need of a health check that this system can't meet at all."""
 FORWARDING: Final = "forwarding test"
 """The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
 PROMOTIONS: Final = "promotions"
@@ -68,11 +74,14 @@ _Lasting = NodeIdentity | Configuration | ServerOpinion
 
 
 class Condition(StrEnum):
-    """When the sidecar sees what a health check needs."""
+    """What must be set up for the sidecar to get certain data on a system, such as a token or telemetry.
+
+    The values are the cells of the table in docs/systems.md.
+    """
 
     ALWAYS = "yes"
     TOKEN = "token"  # noqa: S105 - no password
-    """If the server requires a token. Without such a rule, always."""
+    """The sidecar needs a token, if the server requires one."""
     TELEMETRY = "telemetry"
     BOTH = "token and telemetry"
     DATA_DIR = "`--data-dir`"
@@ -83,7 +92,7 @@ class Condition(StrEnum):
 
 
 class OptionalHint(str):
-    """A hint about an endpoint that no health check needs. Without it, nothing fails."""
+    """A hint about a missing permission or setting that only adds details. Nothing fails without it."""
 
     __slots__ = ()
 
@@ -95,7 +104,10 @@ UNKNOWN_PROMOTIONS: Final = OptionalHint(
 
 
 class Product(NamedTuple):
-    """What selects the profile of a server. It stays known while the server is down."""
+    """The facts about a server that select its wording in ``config/profiles.yml``.
+
+    They stay known while the server is down, which is when the wording is needed.
+    """
 
     name: str = ""
     """The name of the profile, if it is not the kind of the API."""
@@ -104,25 +116,26 @@ class Product(NamedTuple):
 
 
 class WriteRequest(NamedTuple):
-    """A request that becomes one entry of the Raft log, and changes no data."""
+    """The request of a system's write probe: it becomes one entry of the Raft log, and changes no data."""
 
     method: str
     path: str
     status: int
     """The status of the response if the entry was committed."""
     permission: str
-    """The only permission that it needs."""
+    """The only permission that the request needs, in words for the user."""
     requirement: str
-    """What else it needs. ``doctor`` shows this if the server does not accept the request."""
+    """What else the request needs. ``doctor`` shows this if the server does not accept the request."""
     body: Mapping[str, object] | None = None
     answer: bytes = b""
-    """The beginning of that response, if the status is not enough."""
+    """How the body of a successful response begins, if the status alone does not show success."""
 
 
 class Adapter(ABC):
-    """Reads the API of one system, and knows its defaults. ``config/profiles.yml`` has its words.
+    """Reads the API of one system, and knows that system's defaults.
 
     An adapter takes the node's state only from the node itself. What the API does not report stays unknown.
+    The system's wording for alerts is in ``config/profiles.yml``.
     """
 
     kind: ClassVar[ApiKind]
@@ -131,14 +144,20 @@ class Adapter(ABC):
     detection_path: ClassVar[str] = ""
     """A path that identifies the system, and that needs no token. See :meth:`recognizes`."""
     protects_detection_path: ClassVar[bool] = False
-    """Whether that path can need a token nevertheless. No other system has it then."""
+    """Whether the server can require a token for ``detection_path`` after all.
+
+    Other systems lack that path, so a refusal of it identifies the system too.
+    """
 
     api_port: ClassVar[int] = 0
     """The default port of the API. 0 if there is none."""
     https_port: ClassVar[int | None] = None
-    """The usual port of the API with TLS, if that is another one."""
+    """The usual port of the API with TLS, if it differs from ``api_port``."""
     variables: ClassVar[tuple[Variables, ...]] = ()
-    """The environment variables of its own tools. The last ones take precedence."""
+    """The environment variables with which the system's own CLI finds a server.
+
+    Later ones take precedence.
+    """
 
     default_heartbeat_timeout: ClassVar[float] = 1.0
     """The system's default HeartbeatTimeout in seconds."""
@@ -155,9 +174,9 @@ class Adapter(ABC):
     """What to do if the Raft port answers with another protocol."""
 
     answers_only_members: ClassVar[bool] = False
-    """Whether its Raft port refuses all others in the TLS handshake, so that only the TLS probe works."""
+    """Whether the Raft port admits only cluster members, so that only the TLS probe works."""
     logs_empty_connections: ClassVar[bool] = False
-    """Whether its Raft port logs each connection that ends without a request."""
+    """Whether the server logs each connection to its Raft port that ends without a request."""
 
     auth_header: ClassVar[str] = "Authorization"
     """The HTTP header with the token."""
@@ -170,7 +189,11 @@ class Adapter(ABC):
     """The request of the write probe. None if the system has no write without an effect."""
 
     needs_special_request: ClassVar[bool] = False
-    """Whether it answers the requests for its state also when it serves no clients."""
+    """Whether the server answers status requests even while it serves no clients.
+
+    A successful poll then does not prove that the leader serves, so the adapter tests that with a request of
+    its own.
+    """
 
     delivers: ClassVar[dict[Need, Condition]] = {
         needs.MAIN_LOOPS: Condition.ALWAYS,
@@ -185,7 +208,10 @@ class Adapter(ABC):
         needs.SNAPSHOTS: Condition.TOKEN,
         needs.CERTIFICATES: Condition.ALWAYS,
     }
-    """When the sidecar sees what the health checks need. docs/systems.md has the table."""
+    """For each kind of data that health checks need, what must be set up to get it on this system.
+
+    The table in docs/systems.md is generated from this and from ``exceptions``.
+    """
     exports: ClassVar[dict[str, Condition]] = {
         **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
         **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
@@ -203,32 +229,33 @@ class Adapter(ABC):
         "raft_exporter_observations_total": Condition.NEVER,
         "raft_exporter_observations_dropped_total": Condition.NEVER,
     }
-    """When the metrics that depend on the system have a value. The examination checks it.
+    """For each metric that depends on the system, what must be set up for it to have a value.
 
-    A metric that only some systems have needs an entry only in their adapters.
+    The examination (``tests/exam``) checks this on real servers. A metric that only some systems have needs
+    an entry only in their adapters.
     """
     exceptions: ClassVar[dict[str, Condition]] = {
         LEADER_DEPOSED.name: Condition.NEVER,
         SEAL_FAILING.name: Condition.NEVER,
     }
-    """The health checks that work under another condition than their needs, by name."""
+    """By check name, what a health check requires on this system, if ``delivers`` gives the wrong answer."""
 
     metrics_path: ClassVar[str] = ""
     """The path of the Prometheus endpoint."""
     metrics_setting: ClassVar[str] = ""
     """How to enable the Prometheus endpoint."""
     metrics_permission: ClassVar[str] = ""
-    """What the Prometheus endpoint needs if it refuses the token."""
+    """The hint for a Prometheus endpoint that rejects the token."""
     metrics_redirect: ClassVar[str] = ""
-    """What the Prometheus endpoint needs if it redirects to another node."""
+    """The hint for a Prometheus endpoint that redirects to another node."""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         self.hints: dict[str, str] = {}
         """The missing permissions and settings, by endpoint, in one line each."""
         self.readings: dict[str, str] = {}
-        """What each configured field has read in the last answer."""
+        """The value that each configured field had in the last answer, for ``doctor``."""
         self.refused_token = ""
-        """A sentence that names the system if it refuses the token as invalid or expired, else empty."""
+        """A sentence that says that the server rejects the token as invalid or expired. Otherwise empty."""
         self.data_dir = ""
         """The data directory that the node reports. It can be on another host, or in another container."""
         self.server_dir = ""
@@ -237,15 +264,15 @@ class Adapter(ABC):
         """Whether the node reports that its Raft port refuses connections without TLS."""
         self.product = Product()
         self.situation = Situation()
-        """What the sidecar knows from its other sources. It is set before each turn."""
+        """What the sidecar knows from its other sources. ``source.py`` sets it before each poll."""
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
         self._turns = Turns()
 
     def _find_own(self, servers: Sequence[Server], own_id: str | None, api_host: str) -> Server | None:
-        """Return the server with the known id, else the one at the API's host, else the only local one.
+        """Return which of the ``servers`` is this node. If that is not clear, add a hint and return None.
 
-        If there is none, add a hint.
+        It is the server with ``own_id``, else the one on the API's host, else the only one on this host.
         """
         hosts = {server: _host(server.address) for server in servers}
         everywhere = at_loopback(servers)  # a loopback address would match on every host
@@ -265,9 +292,10 @@ class Adapter(ABC):
         return None
 
     async def _refusal_of_token(self, api: Api) -> str | None:
-        """Return :attr:`refused_token` for the token of ``api``. None if the node can't tell at present.
+        """Ask the server whether it knows the token, and return the value for :attr:`refused_token`.
 
-        Call it after a refused request. Only this distinguishes an invalid token from a missing permission.
+        Call this after a refused request, because only this tells an invalid token from a missing permission.
+        Return None if the server can't answer that at present.
         """
         if not api.sends(self.auth_header):
             return ""
@@ -294,7 +322,7 @@ class Adapter(ABC):
         return False
 
     def advice(self) -> dict[str, str]:
-        """Return how to meet a need, by its name, if the advice of the need does not apply to this system."""
+        """Return how to give a check the data that it needs, by need, if the usual advice does not apply."""
         return {
             need.name: NO_SETTING for need, condition in self.delivers.items() if condition is Condition.NEVER
         }
@@ -329,14 +357,17 @@ class Adapter(ABC):
 
 
 class Turns:
-    """Selects the evidence that changed since the last turn. In each tenth turn, that is all evidence."""
+    """Counts the polls, and filters out the evidence that has not changed since the previous poll.
+
+    In every tenth poll, all evidence passes.
+    """
 
     def __init__(self) -> None:
         self._count = 0
         self._reported: dict[type, _Lasting] = {}
 
     def begin(self) -> bool:
-        """Begin a turn. Return whether it is a tenth turn."""
+        """Begin a poll. Return whether it is a tenth one, in which the adapter requests everything."""
         is_full = self._count % EVERY == 0
         self._count += 1
         if is_full:
@@ -344,7 +375,7 @@ class Turns:
         return is_full
 
     def news(self, *evidence: _Lasting | None) -> list[_Lasting]:
-        """Return the evidence that changed."""
+        """Return those of the given records that have changed since they were last returned."""
         changed = [item for item in evidence if item is not None and self._reported.get(type(item)) != item]
         self._reported |= {type(item): item for item in changed}
         return changed

@@ -30,11 +30,11 @@ _INTERVAL: Final = 5.0
 _LOGS_INTERVAL: Final = 2.0
 """Seconds between two requests while a member's own sidecar does not report its log."""
 _VALID: Final = 10.0
-"""Seconds after a request for which its answer is used."""
+"""Seconds for which an answer is used, counted from its request."""
 _REFUSED_PAUSE: Final = 300.0
 """Seconds without a request after a refusal, because the server can log each one."""
 _UNCHANGED: Final = 10.0
-"""Seconds with the same statistics of a server that show that the leader gets no new ones."""
+"""Seconds for which a server's statistics must stay the same to show that the leader gets no new ones."""
 _NEEDS: Final = OptionalHint(
     "a token with operator:read shows which servers the leader regards as healthy, and the log position of "
     "a server whose sidecar can't read it"
@@ -45,7 +45,7 @@ class _Server(Struct, frozen=True, rename="pascal"):
     id: Id = field(name="ID")
     healthy: bool
     contact: Annotated[str, Meta(max_length=64)] | None = field(name="LastContact", default=None)
-    """The time since its last heartbeat, to the nanosecond, as the server last reported it."""
+    """The time since the server's last heartbeat, to the nanosecond, as it last reported it to the leader."""
     last_index: Annotated[int, Meta(ge=0, le=2**63 - 1)] | None = None
     name: str | None = None
     address: str | None = None
@@ -74,18 +74,22 @@ class AgentAutopilot:
         self._health: tuple[tuple[str, bool], ...] = ()
         self._due = self._valid_until = NEVER
         self._contacts: dict[str, tuple[str, float]] = {}
-        """The ``contact`` of each follower, and the time of the first request that has returned it."""
+        """By follower id, its last ``contact``, and when the first request with that value was sent."""
         self._read_at = NEVER
         """When the request for the last valid answer was sent."""
         self._logs: list[tuple[str, int, float]] = []
-        """The new log positions: the id, the index, and the time after which the leader has learned it."""
+        """The log positions for :meth:`new_logs`: the id, the index, and the earliest time it can be from."""
         self.hint = ""
         """The permission that the token lacks, or an empty text."""
 
     def poll(
         self, api: Api, now: float, *, leads: bool, needs_logs: bool = False
     ) -> tuple[tuple[str, bool], ...]:
-        """Send a request if one is due. Return the health of each server by id, from a recent answer."""
+        """Send a request if one is due, and return each server's id and health from a recent answer.
+
+        Only a node that ``leads`` is asked. With ``needs_logs``, it is asked more often, because some
+        member's log position is known only from here.
+        """
         if received := self._request.late(now):
             answer, age = received
             self._read(answer, sent_at=now - age)
@@ -97,9 +101,12 @@ class AgentAutopilot:
         return self._health if now < self._valid_until else ()
 
     def unreached(self, now: float) -> tuple[str, ...]:
-        """Return the followers whose statistics have stopped changing, unless that is true for all.
+        """Return the followers from which the autopilot gets no new statistics.
 
-        While gossip reaches such a server, the autopilot judges it by its last statistics.
+        Empty if that is true for all.
+
+        While gossip reaches such a server, the autopilot judges it by its last statistics, and may call it
+        healthy.
         """
         if not self._health or now >= self._valid_until:
             return ()
@@ -107,7 +114,7 @@ class AgentAutopilot:
         return tuple(same) if len(same) < len(self._contacts) else ()
 
     def new_logs(self, now: float) -> list[MemberLog]:
-        """Return the log positions that the leader has learned between the last two answers, only once."""
+        """Return the log positions that the leader learned between its last two answers, each only once."""
         logs, self._logs = self._logs, []
         return [MemberLog(peer, index, now - at) for peer, index, at in logs]
 
@@ -122,7 +129,10 @@ class AgentAutopilot:
                 self._compare(servers, sent_at)
 
     def _compare(self, servers: list[_Server], sent_at: float) -> None:
-        """Find the followers whose statistics are new. The leader's contact is 0, as is a missing one."""
+        """Find the followers whose statistics have changed since the previous answer.
+
+        A server whose contact is 0 is skipped: it is the leader, or has reported no statistics.
+        """
         before, self._contacts = self._contacts, {}
         for server in servers:
             if not server.contact or server.contact == "0s":

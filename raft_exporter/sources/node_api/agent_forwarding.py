@@ -1,6 +1,7 @@
-"""Whether a Consul or Nomad follower can forward requests to its leader.
+"""Whether a Consul or Nomad follower can forward its clients' requests to the leader.
 
-Raft does not show that: the leader opens its connections, and the followers open those for requests.
+A working Raft does not show that. The leader opens the connections for Raft, whereas the followers open those
+for forwarding. So a firewall that blocks only one direction can break only the forwarding.
 """
 
 from __future__ import annotations
@@ -14,18 +15,24 @@ from raft_exporter.sources.node_api.patient_request import PatientRequest
 _INTERVAL: Final = 5.0
 """Seconds between two reads. The server logs each one that fails."""
 _LASTING: Final = 5.0
-"""Seconds for which reads must fail, or hang, under the same leader."""
+"""Seconds for which the reads must fail or hang, under one leader, before forwarding counts as broken."""
 
 
 class AgentForwarding:
-    """Sends a read that only the leader answers, in the background. A refusal is an answer too."""
+    """Tests the forwarding in the background, with a read of ``path`` that only the leader answers.
+
+    A refused token counts as an answer too.
+    """
 
     def __init__(self, path: str) -> None:
         self._path = path
         self._leader, self._request, self._due = "", PatientRequest(path), NEVER
 
     def fails(self, api: Api, leader: str, now: float) -> bool:
-        """Send the read if it is due, and return whether reads fail. Only a follower has a ``leader``."""
+        """Send the read if it is due, and return whether the reads keep failing.
+
+        ``leader`` is the address of the node's leader. Pass an empty one unless the node is a follower.
+        """
         if leader != self._leader:  # just after an election, reads fail in a healthy cluster too
             self._leader, self._request, self._due = leader, PatientRequest(self._path), now + _INTERVAL
         if leader and now >= self._due:

@@ -46,10 +46,10 @@ TIMEOUT_SHARE: Final = 0.8
 """The maximum timeout of a poll as a share of the interval, so that one poll ends before the next."""
 
 _TLS_REQUIRED: Final = b"Client sent an HTTP request to an HTTPS server"
-"""The answer of Go's HTTP server."""
+"""How the answer of Go's HTTPS server to a request without TLS begins."""
 _OPENSSL_CODE: Final = re.compile(r"\[SSL: ([A-Z0-9_/]+)\]")
 _DOWN_AFTER: Final = 3
-"""The number of successive failures after which an endpoint is down. One refused connection is enough."""
+"""How many polls in a row must fail before an endpoint is down. One refused connection is enough too."""
 
 
 def socket_of(url: str) -> str:
@@ -91,7 +91,7 @@ class Api:
     """
 
     throttle: Throttle | None = None
-    """Tracks open and refused requests across turns. Without a throttle, a request ends at its timeout."""
+    """Tracks open and rate-limited requests across polls. Without one, a request ends at its timeout."""
     _joins = False
 
     def __init__(
@@ -119,7 +119,7 @@ class Api:
 
     @property
     def backs_off(self) -> bool:
-        """Whether the server has refused requests or answered late, so that it gets fewer."""
+        """Whether the server has lately been slow or rate-limiting, so that it gets fewer requests."""
         return self.throttle is not None and bool(self.throttle.reason)
 
     def sends(self, header: str) -> bool:
@@ -139,7 +139,11 @@ class Api:
         return Api(self._session, url, timeout, headers={}, tls=TlsConfig(), context=self._context)
 
     def patient(self, timeout: float) -> Api:
-        """Return the same API with a longer timeout. It accepts the answer to a request that is open."""
+        """Return the same API with a longer timeout, for a request that may outlast its poll.
+
+        If an equal request is already open, the returned API waits for that answer instead of sending
+        another.
+        """
         other = copy.copy(self)
         other.timeout, other._joins = timeout, True
         return other
@@ -162,7 +166,7 @@ class Api:
         return await self.send("POST", path, body)
 
     async def send(self, method: str, path: str, body: object = None) -> HttpAnswer:
-        """Send a request at once, with an optional JSON body. NodeError as for :meth:`get`."""
+        """Send a request without the throttle, with an optional JSON body. NodeError as for :meth:`get`."""
         return await self._send(method, path, self.timeout, body)
 
     async def _send(self, method: str, path: str, seconds: float, body: object = None) -> HttpAnswer:
@@ -212,7 +216,7 @@ class Api:
 
     @property
     def _client_hint(self) -> str:
-        """What helps if the server has refused this client without a reason."""
+        """The advice about client certificates, for the error when a TLS server drops the connection."""
         if self._context is None:
             return ""
         if self._tls.cert_file is None:
@@ -260,7 +264,7 @@ class Poller(ABC):
         self.error = ""
         """The error of the latest poll, or an empty text."""
         self.failure = ""
-        """Its reason, one of :data:`REASONS`."""
+        """The reason for ``error``: one of :data:`REASONS`, or an empty text."""
         self.failure_sign: Sign | None = None
         inputs.up[source] = False
         for reason in reasons:

@@ -74,11 +74,15 @@ class ConsulAdapter(Agent):
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in Consul's configuration"
     metrics_permission = "the token needs agent:read for this node"
     metrics_pause = 21.0
-    """Consul then sets a gauge to NaN. For up to two intervals of 10 s, a request fails and logs an error."""
+    """Seconds without a request for the metrics, after the server has started or lost the leadership.
+
+    Consul then sets a gauge to NaN. For up to two intervals of 10 s, each request would fail and log an
+    error.
+    """
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
     forwarded_path = "/v1/operator/raft/configuration"
-    """A follower answers ``/v1/status/leader`` by itself."""
+    """A read that a follower forwards. A follower would answer ``/v1/status/leader`` by itself."""
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
     # No key has the index 1, so the condition fails when the entry is applied.

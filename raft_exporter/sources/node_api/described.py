@@ -1,4 +1,9 @@
-"""The adapters for programs that the configuration describes: by JSON fields, or by a gauge."""
+"""The adapters for programs without a module of their own, whose API the configuration describes.
+
+:class:`JsonAdapter` reads the fields that ``node.api.fields`` names from one JSON answer.
+:class:`GaugeAdapter` reads from one Prometheus gauge whether the node leads. ``config/programs.yml`` has
+ready-made descriptions.
+"""
 
 from __future__ import annotations
 
@@ -49,7 +54,7 @@ _CHECK_SOURCES: Final = "check that the API of each node answers, and that the s
 
 
 class DescribedAdapter(Adapter):
-    """What both kinds of descriptions have in common."""
+    """The base class of :class:`GaugeAdapter` and :class:`JsonAdapter`."""
 
     @classmethod
     def headers(cls, token: Secret | None) -> dict[str, str]:
@@ -100,9 +105,10 @@ class GaugeAdapter(DescribedAdapter):
         return [NodeStatus(role=role, heartbeats=False)]
 
     def _check_label(self, name: str, wanted: str, values: Sequence[str]) -> None:
-        """NodeError if the label that no series has is a mistake. A hint if it can be one.
+        """Check the configured label of the gauge, when no series has the ``wanted`` value for it.
 
-        Some programs export only the present state, so that a follower has no series for the leader.
+        That can be normal: some programs export only their present state, so a follower has no series for
+        "leader". Raise NodeError if the label is certainly wrong, and add a hint if it may be.
         """
         listed = ", ".join(shown(each) for each in values[:_MAX_VALUES])
         text = f"no series has {name}={shown(wanted)}: " + (f"found {listed}" if values else "no such label")
@@ -183,7 +189,10 @@ def _members(
     leader_id: str | None,
     leader_address: str | None,
 ) -> Configuration | None:
-    """Return the configuration. A list of followers lacks the leader, a list of peers this node."""
+    """Return the Raft configuration from the ``listed`` servers, completed with the leader and this node.
+
+    Some APIs list only the followers, and others only this node's peers.
+    """
     if listed is None:
         return None
     servers = list(listed)
@@ -197,9 +206,10 @@ def _members(
 
 
 def _member_id(reported: str | None, address: str | None, servers: Sequence[Server]) -> str:
-    """Return the reported id. If only the address is that of a member, return the id of this member.
+    """Return the server id for a ``reported`` id and an address, either of which can be missing.
 
-    A service can report a name that is not the server id. Its node would look like a removed one.
+    A service can report a name that is not its server id, and its node would then look like a removed one. So
+    if only the address matches a member, return that member's id.
     """
     if reported is None:
         return id_at(address or "", servers)

@@ -17,9 +17,10 @@ _NO: Final = {"0", "f", "false"}
 
 
 class Variables(Struct, frozen=True):
-    """The names of a system's variables. ``prefix`` begins those for TLS.
+    """The environment variables of one system's CLI, such as ``VAULT_ADDR``, and their values.
 
-    ``fallback`` is the prefix for each variable of TLS that is not set.
+    ``address`` and ``token`` are the names of two variables. The names of those for TLS begin with
+    ``prefix``. If one of these is not set, the variable with the prefix ``fallback`` applies.
     """
 
     prefix: str
@@ -33,7 +34,10 @@ class Variables(Struct, frozen=True):
         return self.url_or("")
 
     def url_or(self, default: str) -> str | None:
-        """Return the same, with a ``default`` for the address."""
+        """Return the node's URL, from the variable or else from ``default``.
+
+        None if it is missing or invalid.
+        """
         address = os.environ.get(self.address) or default
         if address and "://" not in address:  # only Consul accepts this form
             address = f"http://{address}"

@@ -1,4 +1,4 @@
-"""Finds the node beside a sidecar that has no URL for it."""
+"""Finds the API of the node on this host, if the sidecar's configuration has no URL for it."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ NO_SERVER: Final = f"start {NAMES} on its usual port, or add --node URL"
 
 
 class _Wanted(NamedTuple):
-    """What is known about the node. A server that contradicts it is another program on the same host."""
+    """What is already known about the node. A server that contradicts this is another program on the host."""
 
     id: str | None
     raft_ports: frozenset[int]
@@ -65,13 +65,14 @@ class _Wanted(NamedTuple):
 class Finder:
     """Looks for a Raft server on this host.
 
-    The environment variables of the system's own tools can have its URL. Otherwise, it is on the usual port.
+    It tries the URLs in the environment variables of each system's CLI, then the systems' usual ports, then
+    the programs in ``config/programs.yml``.
     """
 
     def __init__(self, session: Callable[[str], aiohttp.ClientSession]) -> None:
         self._session = session
         self.hint = ""
-        """Why the last search could not use the servers that it came across. Empty if there were none."""
+        """Why the last search could not use the servers that it found. Empty if it found none."""
 
     async def find(
         self, node: NodeConfig, stored_id: str | None, peers: Iterable[str] = ()

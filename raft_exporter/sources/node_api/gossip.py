@@ -1,4 +1,8 @@
-"""The gossip of Consul and Nomad: which servers an agent knows, and what they say about themselves."""
+"""The gossip of Consul and Nomad: which servers an agent knows, and what they say about themselves.
+
+Gossip is separate from Raft. So it can show a server that has moved, or that has started a cluster of its
+own. The agent's adapter turns it into a ``ServerOpinion``.
+"""
 
 from __future__ import annotations
 
@@ -20,14 +24,17 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 MEMBERS: Final = "/v1/agent/members"
 
 _HURRY: Final = 2
-"""Turns until the next request while a server has failed."""
+"""Polls until the next request while the gossip lists a server as failed."""
 _PAUSE: Final = 300
-"""Turns until the next request after a refusal, or an invalid or costly answer."""
+"""Polls until the next request after a refusal, or after an invalid or costly answer."""
 _MANY_CLIENTS: Final = 50
-"""Consul before 1.14.9, 1.15.5 and 1.16.1 ignores the filter. An answer with more clients is costly."""
+"""An answer with more client agents than this is costly, and is requested only rarely.
+
+The request asks for servers only, but Consul before 1.14.9, 1.15.5 and 1.16.1 ignores that filter.
+"""
 _ALIVE: Final = {1, "alive"}
 _FAILED: Final = {4, "failed"}
-"""Consul has numbers for the states, and Nomad words."""
+"""The states of a member in the gossip. Consul reports them as numbers, and Nomad as words."""
 _MAX_NAME: Final = 256
 _Number = Annotated[str, Meta(pattern=r"\A[0-9]{0,5}\Z")]
 
@@ -44,11 +51,15 @@ class Tags(Struct, frozen=True):
     nonvoter: str = ""
     read_replica: str = ""
     ap_zone: str = ""
-    """Its redundancy zone on Nomad. Only one server of a zone votes."""
+    """The server's redundancy zone on Nomad. Only one server of each zone votes."""
 
     @property
     def promotes_all(self) -> bool:
-        """Whether each server is meant to vote. Gossip may not show the zones and upgrades of Enterprise."""
+        """Whether the autopilot makes every server a voter.
+
+        The Enterprise editions keep some as non-voters, for redundancy zones and upgrades, and gossip may not
+        show which.
+        """
         return bool(self.build) and "+ent" not in self.build and not self.ap_zone
 
 
@@ -62,12 +73,12 @@ class GossipMember(Struct, frozen=True, rename="pascal"):
 
     @property
     def known_tags(self) -> Tags:
-        """Its tags. All are empty if the agent reports none."""
+        """The member's tags. All are empty if the agent reports none."""
         return self.tags or Tags()
 
     @property
     def raft_address(self) -> str:
-        """The Raft address that it advertises, or an empty text."""
+        """The Raft address that the member advertises, or an empty text."""
         tags = self.known_tags
         host = self.addr  # the tag rpc_addr of Nomad is the address for its clients
         return f"{f'[{host}]' if ':' in host else host}:{tags.port}" if host and tags.port else ""
@@ -81,14 +92,17 @@ _MEMBERS: Final[Decoder[list[GossipMember] | _Wrapped]] = Decoder(list[GossipMem
 
 
 class Gossip:
-    """Asks an agent for the servers in its gossip, in each tenth turn. ``query`` omits the clients."""
+    """Asks an agent for the servers in its gossip, in every tenth poll.
+
+    ``query`` filters out the client agents. ``permission`` is what the token needs, for the hint.
+    """
 
     def __init__(self, query: str, permission: str) -> None:
         self._path, self._permission = MEMBERS + query, permission
         self._members: Sequence[GossipMember] = ()
         self._wait = 0
         self.hint = ""
-        """Why the agent does not report them, or an empty text."""
+        """Why the agent does not report its gossip members, or an empty text."""
 
     async def update(self, api: Api) -> None:
         """Request the members if that is due. A failure only makes them unknown."""
@@ -119,7 +133,11 @@ class Gossip:
 
     @property
     def names(self) -> dict[str, str]:
-        """The name of each server, by id. A failed server stays in the gossip, and so does an old name."""
+        """The name of each server, by id.
+
+        A renamed server stays in the gossip as failed under its old name, so the name of an alive member
+        wins.
+        """
         alive_last = sorted(self._members, key=lambda member: member.status in _ALIVE)
         named = (member for member in alive_last if is_text(member.name, _MAX_NAME))
         return {member.known_tags.id: member.name for member in named if member.known_tags.id}
@@ -153,7 +171,7 @@ def _ids(members: Iterable[GossipMember]) -> tuple[str, ...]:
 
 
 def _absent(members: Iterable[GossipMember], servers: Sequence[Server]) -> tuple[str, ...]:
-    """Return the ids of the servers that are none of these members."""
+    """Return the ids of the Raft ``servers`` that match no gossip member, by id or by address."""
     known = {key for member in members for key in (member.known_tags.id, member.raft_address)}
     return tuple(server.id for server in servers if known.isdisjoint((server.id, server.address)))
 

@@ -59,15 +59,17 @@ PEERS: Final = "/v1/status/peers?stale=true"
 CONFIGURATION: Final = "/v1/operator/raft/configuration?stale=true"
 
 REFUSED_FOR: Final = 300
-"""Turns until the adapter asks an endpoint again that refused the token: about five minutes."""
+"""Polls until the adapter retries an endpoint that has refused the token: about five minutes."""
 SETTLED: Final = 30
-"""Turns with a leader after which a restarted server knows all tokens, unless it needs a snapshot.
+"""How many polls with a leader a restarted server needs to know all tokens, unless it needs a snapshot.
 
-After a restart, the first log entries of the leader can arrive ten seconds after its first heartbeat.
+Tokens are stored in the Raft log. After a restart, the leader's first log entries can arrive ten seconds
+after its first heartbeat. Until then, a rejected token need not be invalid.
 """
 _RESTORING: Final = 600
-"""Turns with a leader during which a server may still wait for the snapshot that contains the token."""
+"""For how many polls with a leader a server may still be waiting for the snapshot that contains the token."""
 _RESTORING_PAUSE: Final = 10
+"""Polls between two attempts with a rejected token during that time, in place of :data:`REFUSED_FOR`."""
 _NO_NAME: Final = "(unknown)"
 """The name that both systems report for a server that has left their gossip."""
 _NEEDS_PERMISSION: Final = "node.api.token_file with a token that has agent:read adds ids, terms and indices"
@@ -91,7 +93,7 @@ class OwnServer(Struct, frozen=True):
     data_dir: str = ""
     server_dir: str = ""
     name: str = ""
-    """Its own name. Only Nomad sets it, where the list of all names needs a management token."""
+    """The server's own name. Only set on Nomad, where the list of all names needs a management token."""
     member: GossipMember = GossipMember()
     raft_requires_tls: bool = False
     version: str = ""
@@ -147,18 +149,18 @@ class Agent(Adapter):
         super().__init__(node)
         self._node_id = node.id
         self._refused: dict[str, int] = {}
-        """The endpoints that refused the token, and the number of turns until the next attempt."""
+        """The endpoints that have refused the token, each with the number of polls until the next attempt."""
         self._rejects_token = False
-        """The token is invalid, or it is too early to tell that from a missing permission."""
+        """The token is invalid, or was refused too soon after a restart to tell why."""
         self._turns_with_leader = 1
-        """The number of successive turns that succeeded and found the same leader."""
+        """The number of consecutive polls that have succeeded and found the same leader."""
         self._leader: str | None = None
         self._names: dict[str, str] = {}
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
         self._intervals = Intervals()
         self._role: Role | None = Role.UNKNOWN
-        """The role in the last turn. None if that turn failed, for example during a restart."""
+        """The node's role in the last poll. None if that poll failed, for example during a restart."""
         self._metrics_from = NEVER
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
         self._autopilot = AgentAutopilot()
@@ -254,7 +256,11 @@ class Agent(Adapter):
         )
 
     def _cannot_forward(self, api: Api, status: NodeStatus, now: float) -> bool:
-        """Test the way to the leader, unless the server would refuse the read, and log that."""
+        """Return whether this follower fails to forward requests to its leader.
+
+        The test is skipped if the token lacks the permission for it, because the server would log each
+        refusal.
+        """
         is_refused = f"{self.forwarded_path}?stale=true" in self._refused
         hint = f"a token with {self.configuration_permission} shows whether a follower can forward requests"
         self._set_hint(FORWARDING, OptionalHint(hint) if is_refused else "")
@@ -303,9 +309,10 @@ class Agent(Adapter):
         return refusal or _NEEDS_PERMISSION
 
     def _adopt_known_ids(self, api: Api) -> None:
-        """Continue with the ids that the sidecar knew before its reload or restart.
+        """Keep the server ids from before the sidecar's reload or restart, while the token does not work.
 
-        The other sidecars know this server by its id, and would reject reports under its address.
+        Without a working token, the agent names the servers only by their addresses. But the other sidecars
+        know this server by its id, and would reject a report under its address.
         """
         own_id, servers = self.situation.own_id, self.situation.servers
         knows_ids = any(server.id == own_id != server.address for server in servers)
@@ -348,7 +355,8 @@ class Agent(Adapter):
         addresses = await read(api, PEERS, _PEERS) or ()
         if not self._names:
             return configuration(PEERS, (Server(address, address) for address in addresses))
-        # The known members stay, unless this server is alone: it has started a new cluster with other tokens.
+        # Addresses must not replace the known ids. The exception is a server that lists only itself: it has
+        # started a new cluster, in which the token is unknown.
         for server in self._servers:
             if server.id == self._node_id and addresses == [server.address]:
                 return Configuration((server,))

@@ -24,15 +24,25 @@ from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
 
 _SECONDS: Final = 10.0
+"""The length of one interval of go-metrics, in seconds."""
 _RETRY: Final = 60.0
 _LONGEST_RETRY: Final = 3600.0
-"""Time after a failure. It doubles with each status 500: Consul logs an error if a value is not a number."""
+"""The usual and the longest pause after a failed request, in seconds.
+
+The pause doubles with each status 500, because Consul logs an error for each request while a metric is NaN.
+"""
 _AFTER_TIMEOUT: Final = (1.0, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0)
-"""Seconds after each of several timeouts in a row. A server whose disk begins to hang is often slow."""
+"""The pauses, in seconds, after the first timeouts in a row.
+
+They are short, because a server whose disk begins to hang is often slow, and that is when the metrics matter.
+"""
 _HEARTBEATS: Final = 10
-"""A leader with two followers sends more per interval, even with a HeartbeatTimeout of 10 s."""
+"""How many sent heartbeats in one interval show that the node is a leader.
+
+A leader with two followers sends more than that, even with a HeartbeatTimeout of 10 s.
+"""
 _TAKEOVER: Final = 5.0
-"""Time in which a Vault server that became active can still be too slow."""
+"""Seconds for which a Vault server that has just become active can still be too slow to answer."""
 
 
 class _Sample(Struct, frozen=True, rename="pascal"):
@@ -62,7 +72,10 @@ class _Interval(Struct, frozen=True, rename="pascal"):
 
     @property
     def has_hung_leader(self) -> bool:
-        """Whether the node sent heartbeats, but never checked its lease, which a leader's main loop does."""
+        """Whether the interval shows a leader with a hung main loop.
+
+        The node sent heartbeats, but never checked its lease, which a leader's main loop does regularly.
+        """
         sent = (sample.count for sample in self.samples or () if "raft.replication.heartbeat" in sample.name)
         return sum(sent) >= _HEARTBEATS and not any(self.signs)
 
@@ -90,16 +103,23 @@ async def _fetch(api: Api, path: str) -> _Interval | _Failure:
 
 
 class Intervals:
-    """Requests each interval of one node once, when its end is known: the response is large."""
+    """Reads the server's in-memory metrics, which go-metrics collects in intervals of 10 s.
+
+    The response is large, so each interval is fetched only once, just after it has ended. To learn when the
+    intervals end, the first requests are sent in each poll, until the timestamp in the answer changes.
+    """
 
     def __init__(self) -> None:
         self.reset()
 
     def reset(self) -> None:
-        """Forget everything, because the node may restart, or has no leader that moves its main loop."""
+        """Forget all intervals, because the node may have restarted, or has no leader.
+
+        Without a leader, the main loop of a healthy node can be idle, which would look like a hang.
+        """
         self._main_loop = MainLoop()
         self._open: tuple[asyncio.Task[_Interval | _Failure], float] | None = None
-        """The request whose answer is not used yet, and its time."""
+        """The request whose answer has not been used yet, and the time at which it was sent."""
         self._timestamp = ""
         self._had_hung_leader = False
         self._retry, self._timeouts = _RETRY, 0
@@ -108,17 +128,19 @@ class Intervals:
         """The latest time at which the last interval can have ended."""
 
     def hurry(self, now: float) -> None:
-        """Repeat failed requests without a pause for a short time, because the node can answer from now on.
+        """Send the next request at once, and retry failures without a pause for ``_TAKEOVER`` seconds.
 
-        A hang is detected sooner if an earlier response had a sign of the main loop.
+        Call this when the node becomes able to answer, as a Vault server does when it becomes active. A later
+        hang is detected sooner if an earlier response has had a sign of the main loop.
         """
         self._due, self._hurry_until = NEVER, now + _TAKEOVER
         self._retry, self._timeouts = _RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
-        """Return the evidence of a new interval. It is empty if there is none, or if the request fails.
+        """Return the evidence from a new interval. It is empty if there is none, or if the request fails.
 
-        A busy server can need longer than a turn. A later turn then takes its answer.
+        A busy server can take longer than one poll to answer. A later poll then uses that answer. If the
+        metrics are not needed, because telemetry shows the main loop, nothing is requested.
         """
         if not is_needed:
             self.reset()
@@ -145,12 +167,14 @@ class Intervals:
             return []
         self._timestamp = interval.timestamp
         if before == NEVER:
-            return []  # it can be incomplete, or have ended ten seconds ago
-        # If it was not there at that time, the clocks have drifted apart, and the end is found anew.
+            # Skip the first interval: it can be incomplete, and the time of its end is unknown.
+            return []
+        # _ended_by is the latest time at which the interval can have ended. If it had not ended at the
+        # expected time, the clocks have drifted apart, and the estimate starts again from now.
         expected = self._ended_by + _SECONDS
         self._ended_by = now if before >= expected else min(now, expected)
         self._due = self._ended_by + _SECONDS
-        # It ended after the previous request, and ten seconds after the interval before it.
+        # _ended_at is the earliest time: after the previous request, and 10 s after the previous interval.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
         return self._evidence(interval, now - self._ended_at)
@@ -170,7 +194,8 @@ class Intervals:
         if self._main_loop.at == NEVER:
             if not (hung_before and interval.has_hung_leader):
                 return []
-            # It hung before the first request. The pause counts from the end of the previous interval.
+            # The main loop has hung since before the first request. Two such intervals in a row are the
+            # proof, and the hang counts from the end of the first of them.
             self._main_loop.at = self._ended_at - _SECONDS
             return [MainLoopWorked(age + _SECONDS, within=_SECONDS), TelemetryHeard(age)]
         works = self._main_loop.at == self._ended_at

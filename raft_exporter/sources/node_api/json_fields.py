@@ -39,7 +39,7 @@ _EXPECTED: Final = {
     "servers": f"at most {MAX_SERVERS} members: a list, a map by id, or the text of latest_configuration",
     "server_suffrage": "voter, nonvoter or staging, their number, or true or false",
 }
-"""What each field must contain. All others are counts."""
+"""What each field must contain, in words for an error message. All other fields are counts."""
 _TYPES: Final = {bool: "true or false", str: "a string", list: "a list", dict: "an object"}
 _MAX_SHOWN: Final = 256
 _PLAIN: Final = re.compile(r"[0-9]+(?:\.[0-9]+)?")
@@ -74,9 +74,9 @@ class Fields:
         self._value = value
         self._paths = paths
         self.missing: dict[str, str] = {}
-        """A hint for each field that is not there."""
+        """A hint for each configured field that the answer lacks, by its name."""
         self.readings: dict[str, str] = {}
-        """The path and the value of each field that is there."""
+        """The path and the value of each field that was found, by its name, for ``doctor``."""
 
     def get(self, name: str, kind: object) -> Any:
         """Return a field of the type ``kind``."""

@@ -58,7 +58,7 @@ class PrometheusTelemetry(Poller):
         self._name = without_query(self._path)
         path = parts.path.rstrip("/")
         self._system = next((each for each in SYSTEMS.values() if each.metrics_path == path), Adapter)
-        """The system with this path. The base class has no hints."""
+        """The adapter whose system has this metrics path, for its hints. Otherwise the base class."""
         self._headers = headers
         self._seconds = interval
         self._clock = clock

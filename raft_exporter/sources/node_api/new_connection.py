@@ -1,7 +1,8 @@
-"""Tests what a new client of the node's API gets.
+"""Tests whether a new client can connect to the node's API, and which certificate it gets.
 
-The connections of the polls stay open. So they keep a certificate that the server has replaced, and work when
-it accepts no more connections. A connection without a request shows both, and adds nothing to the audit log.
+The polls keep their connections open. So they still see a certificate that the server has replaced, and still
+work when the server accepts no more connections. A new connection without a request shows both faults, and
+adds nothing to the audit log.
 """
 
 from __future__ import annotations
@@ -20,12 +21,12 @@ from raft_exporter.sources.tls import certificate_of, sign_of
 INTERVAL: Final = 30.0
 """Seconds between two tests."""
 RETRY: Final = 5.0
-"""The same after a failure."""
+"""Seconds between two tests after a failure."""
 _PATIENCE: Final = 5.0
 
 
 class NewConnections:
-    """The results of the tests of one URL."""
+    """Tests new connections to one URL. The results are its ``certificate``, and the ``sign`` of a fault."""
 
     def __init__(self, url: str, server_name: str | None) -> None:
         self._url, self._server_name = urlsplit(url), server_name
@@ -56,7 +57,7 @@ class NewConnections:
         self._forget_certificate(why)
 
     def _forget_certificate(self, why: Sign | None) -> None:
-        """Keep only a certificate whose expiry is the reason for the failure."""
+        """Forget the certificate after a failure, unless its expiry is the reason for that failure."""
         has_ended = self.certificate is not None and self.certificate.unix_end < time.time()
         if not (has_ended and why is Sign.EXPIRED):
             self.certificate = None

@@ -1,4 +1,8 @@
-"""How often an adapter sends costly requests: rarely while all is well, and at once after a change."""
+"""How often an adapter sends costly requests: rarely while all is well, and at once after a change.
+
+Vault writes most requests to its audit log, so they must be rare. But during an election, their answers are
+needed quickly. A member can also be down for days, so the fast pace lasts only for a while after each change.
+"""
 
 from __future__ import annotations
 
@@ -13,18 +17,25 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
 
 _AFTER_CHANGE: Final = 5
-"""Turns after each change in which all is requested. Some answers follow a change by a second or two."""
+"""For how many polls after a change every request is sent, even if all is well.
+
+Some answers show a change only a second or two later.
+"""
 _TROUBLE: Final = 30
-"""Turns after each change in which all is requested while something is wrong. An election is shorter."""
+"""For how many polls after a change every request is sent, if something is wrong.
+
+That is longer than an election takes.
+"""
 _WATCHFUL: Final = 120
+"""Until this many polls after a change, requests stay frequent while something is wrong."""
 _WATCHFUL_PAUSE: Final = 5
-"""While something is wrong, the longest pause during the first ``_WATCHFUL`` turns after a change."""
+"""The most polls between two requests in that time."""
 _RECENT: Final = 15.0
 """Seconds within which the telemetry of a healthy node has a sign of its main loop."""
 
 
 class ReportingLeader(Struct, frozen=True):
-    """Another member that led ``age`` seconds ago, according to its own sidecar."""
+    """Another member that led ``age`` seconds ago according to its own sidecar, with its log index then."""
 
     address: str
     log_index: int
@@ -32,7 +43,10 @@ class ReportingLeader(Struct, frozen=True):
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> ReportingLeader | None:
-        """Return the leader, if its sidecar connects to the Raft ports of this node and of a majority."""
+        """Return the member whose sidecar reports that it leads, or None.
+
+        That sidecar must also connect to the Raft ports of this node and of a majority of the voters.
+        """
         leader = state.reports.leader(state.thresholds, now) or ""
         received = state.reports.own_report(leader, state.thresholds, now)
         if received is None or received.report.leader != leader or (log := received.report.log) is None:
@@ -45,13 +59,17 @@ class ReportingLeader(Struct, frozen=True):
 
 
 class Situation(Struct, frozen=True):
-    """What the sidecar knows from its other sources. By default, it knows nothing."""
+    """What the sidecar knows from its other sources, so that an adapter can skip or hasten requests.
+
+    The defaults mean that it knows nothing.
+    """
 
     summary: object = None
     """The members' states, and the leader and members in each report. A change speeds up the requests."""
     is_well: bool = False
+    """All members are online, and this node and all credible reports name the same leader."""
     sees_logs: bool = False
-    """The sidecar of each member that is online reports its log."""
+    """Each online member's own sidecar reports its log position, so the autopilot is not needed for that."""
     sees_main_loop: bool = False
     """The telemetry of the node shows its main loop, or the sidecar has just begun to listen for it."""
     probe_works: bool = False
@@ -60,7 +78,7 @@ class Situation(Struct, frozen=True):
     servers: tuple[Server, ...] = ()
     """The members, from any source."""
     offline: frozenset[str] = frozenset()
-    """The members that this sidecar does not reach."""
+    """The members that are offline or asymmetric for this sidecar."""
     reporting_leader: ReportingLeader | None = None
 
     @classmethod
@@ -93,17 +111,20 @@ class Situation(Struct, frozen=True):
 
 
 class Pace:
-    """Decides in each turn which requests are due."""
+    """Decides in each poll which of the costly requests are due."""
 
     def __init__(self) -> None:
         self._turn = self._changed_at = 0
         self._summary: object = None
         self._longest = 1.0
-        """The longest pause in this turn."""
+        """The limit, in polls, that a recent change puts on the pause of each request."""
         self._asked_at: dict[str, float] = {}
 
     def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:
-        """Begin a turn. A new ``summary`` speeds up the requests, but less if the client ``backs_off``."""
+        """Begin a poll. ``summary`` is any value whose change should speed up the requests.
+
+        They speed up less if the client ``backs_off`` from an overloaded server.
+        """
         self._turn += 1
         if summary != self._summary:
             self._summary, self._changed_at = summary, self._turn
@@ -116,7 +137,11 @@ class Pace:
             self._longest = float("inf")
 
     def is_due(self, request: str, pause: int, *, hurries: bool = True) -> bool:
-        """Return whether to send a request now. While all is well, it is due after ``pause`` turns."""
+        """Return whether to send ``request`` in this poll, and if so, count it as sent.
+
+        A request is due ``pause`` polls after it was last sent. If it ``hurries``, it is due sooner after a
+        change.
+        """
         if self._turn - self._asked_at.get(request, NEVER) < min(pause, self._longest if hurries else pause):
             return False
         self._asked_at[request] = self._turn

@@ -1,4 +1,4 @@
-"""A request that shows whether a server still answers."""
+"""A request that may stay open across polls, to tell a slow server from one that does not answer at all."""
 
 from __future__ import annotations
 
@@ -15,13 +15,17 @@ from raft_exporter.sources.node_api.throttle import PATIENT
 _PATIENCE: Final = 30.0
 """Seconds after which a request without an answer is sent again."""
 _MAX_STEP: Final = 2.0
-"""The most seconds that count from one turn to the next. Otherwise, the sidecar or the server was paused."""
+"""The most seconds of waiting that count between two polls.
+
+A longer gap means that the sidecar, or the host that it shares with the server, was paused.
+"""
 
 
 class PatientRequest:
-    """Sends the same request in each turn, but never before the last one is answered.
+    """Repeats one GET request, but never while the previous one is still open.
 
-    A turn waits for less than a second. If it ended the request, a slow server would seem to hang.
+    A poll waits for less than a second. If the request ended with its poll, a slow server would seem to hang.
+    So the request continues in the background for up to 30 s.
     """
 
     def __init__(self, path: str) -> None:
@@ -32,16 +36,17 @@ class PatientRequest:
         self._sent_at = 0.0
         self._unread: tuple[HttpAnswer, float] | None = None
         self._waiting = 0.0
-        """The time since the first request that was not served, at the time ``_counted_at``."""
+        """The seconds since the first request that was not served, as of the time ``_counted_at``."""
         self._counted_at = 0.0
 
     async def get(self, api: Api, now: float) -> HttpAnswer:
-        """Return the answer to a request of the turn at ``now``. NodeError if the request fails.
+        """Send the request for the poll at the time ``now``, and return its answer. NodeError if it fails.
 
-        The caller limits the time. The request goes on after that, and :meth:`late` has its answer.
+        If the caller's timeout ends this call, the request continues, and :meth:`late` returns its answer.
         """
         self._count(now)
-        while self._sent is not None:  # it is of an earlier turn, so its answer can be old
+        # The open request is from an earlier poll, so its answer may be outdated. Wait for it, and ask again.
+        while self._sent is not None:
             await asyncio.wait({self._sent})
         answer = await asyncio.shield(self.send(api, now))
         self._unread = None
@@ -58,12 +63,15 @@ class PatientRequest:
         return self._sent
 
     def late(self, now: float) -> tuple[HttpAnswer, float] | None:
-        """Return once the last answer that came too late for its turn, and the seconds since its request."""
+        """Return an answer that came too late for its poll, with the seconds since its request, or None.
+
+        Each answer is returned only once.
+        """
         unread, self._unread = self._unread, None
         return None if unread is None else (unread[0], now - unread[1])
 
     def result(self, now: float) -> RequestServed | None:
-        """Return whether the server answers at ``now``. None if that is unknown."""
+        """Return whether the server serves the request, and if not, for how long. None if that is unknown."""
         self._count(now)
         if self._sent is None and self._served is not False:
             return None if self._served is None else RequestServed(served=True)
@@ -79,7 +87,7 @@ class PatientRequest:
             return
         error = sent.exception()
         if error is None:
-            # The server also writes a request that it refuses to its audit log, before it answers.
+            # A refused request counts as served, because it has passed through the server's audit log too.
             self._served, self._unread = sent.result().status < 500, (sent.result(), self._sent_at)
         else:
             self._served = False if isinstance(error, NodeError) and error.reason == "timeout" else None

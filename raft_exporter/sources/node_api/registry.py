@@ -59,9 +59,10 @@ def headers_of(kind: ApiKind | None, token: Secret | None, *, basic: bool = Fals
 
 
 def tls_of(api: ApiConfig) -> TlsConfig:
-    """Return the TLS settings of an API: the configured ones, or else those of its system's variables.
+    """Return the TLS settings for an API: the configured ones, or else those in its system's variables.
 
-    Its kind, its URL or its port names the system. The variables of another system never apply.
+    The system follows from the configured kind, else from a variable with this URL, else from the port. The
+    environment variables of other systems never apply.
     """
     if api.tls != TlsConfig() or api.url is None:
         return api.tls
@@ -79,7 +80,7 @@ def tls_of(api: ApiConfig) -> TlsConfig:
 
 
 def class_of(kind: str | None) -> type[Adapter]:
-    """Return the adapter of a system. For any other service, it has the defaults."""
+    """Return the adapter class for a kind of API. For an unknown kind, that is :class:`JsonAdapter`."""
     adapters: tuple[type[Adapter], ...] = (*SYSTEMS.values(), GaugeAdapter)
     return next((adapter for adapter in adapters if adapter.kind == kind), JsonAdapter)
 

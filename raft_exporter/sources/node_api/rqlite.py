@@ -47,7 +47,10 @@ class _Node(Struct, frozen=True):
 
 
 class _Store(Struct, frozen=True):
-    """The fields of versions 7 to 10. ``open`` is not among them: some versions write an empty object."""
+    """The part ``store`` of the status, with the fields that rqlite 7 to 10 share.
+
+    The field ``open`` is left out, because some versions write an empty object there.
+    """
 
     node_id: Id | None = None
     addr: RaftAddress = ""
@@ -92,7 +95,7 @@ class RqliteAdapter(Adapter):
         needs.REQUESTS: Condition.TOKEN,
     }
     exports = Adapter.exports | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
-    # Its API hangs together with its state machine.
+    # rqlite's API hangs whenever its state machine does, so it can't report a stalled one.
     exceptions = Adapter.exceptions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
         APPLY_STALLED.name: Condition.NEVER,

@@ -1,4 +1,4 @@
-"""Polls the node's own HTTP API, and passes the evidence on."""
+"""Polls the node's own HTTP API through the adapter of its system, and passes the evidence on."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _log = logging.getLogger(__name__)
 SOURCE: Final = "node"
 _NO_CONNECTION: Final = {"refused", "unreachable", "broken", "tls"}
 _WEB_INTERFACE: Final = re.compile(r"\A(https?://[^/]+(?:/[^/?]+)*?)/ui(?:[/?].*)?\Z")
-"""A URL that was copied from the browser. The API is beside the web interface."""
+"""Matches a URL of the server's web interface, as copied from a browser. Group 1 is the URL of the API."""
 
 
 class ApiTiming(Struct, frozen=True):
@@ -81,23 +81,23 @@ class NodeSource(Poller):
         self._take = take
         self._token_file = TokenFile(config.api.token_file)
         self._given: Secret | None = None
-        """The token of the login or the file with which the adapter began."""
+        """The token from the login or the file with which the present adapter was created."""
         self.adapter: Adapter | None = None
         """None until the system is known."""
         self.advice: dict[str, str] = {}
-        """The advice of the adapter. The health checks read it at each detection."""
+        """The result of the adapter's ``advice()``. It is cached, because each run of the checks reads it."""
         self._logged_hints: dict[str, str] = {}
         self._detected = asyncio.Event()
         self._answered = asyncio.Event()
         """Set when the server has reported its state, or that it is sealed."""
         self._slow: PatientRequest | None = None
-        """Shows whether a leader whose answers are late answers at all. None while they are in time."""
+        """After a poll of the leader has timed out: the request that tests whether it answers at all."""
         self._leads = False
         """Whether the node leads, and its API shows whether it serves requests."""
         self._sealed = False
         self.new_connections = NewConnections(self._url, config.api.tls.server_name)
         self.token: Secret | None = None
-        """The token in use: of the login, the file or the environment."""
+        """The token in use: from the login, the token file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
 
     async def keep_token(self) -> None:
@@ -131,7 +131,10 @@ class NodeSource(Poller):
                 due = loop.time() + await self.new_connections.test(await self._present_context())
 
     async def _present_context(self) -> ssl.SSLContext | None:
-        """Return the TLS settings of a new client. The polls read changed files only after a failure."""
+        """Return a TLS context from the present files, as a new client would create it.
+
+        The context of the polls can be outdated, because they read the files again only after a TLS failure.
+        """
         if self._context is None or not self._tls.ca_file:
             return self._context
         try:
@@ -141,7 +144,7 @@ class NodeSource(Poller):
 
     @property
     def sign(self) -> Sign | None:
-        """What the API shows about a fault of the server."""
+        """The sign of a fault that the API shows, in the polls or on new connections."""
         return self.failure_sign or (self.new_connections.sign if self._inputs.up[SOURCE] else None)
 
     @property
@@ -161,7 +164,7 @@ class NodeSource(Poller):
 
     @property
     def product(self) -> Product:
-        """What selects the profile of the server."""
+        """The facts about the server that select its wording in ``config/profiles.yml``."""
         return Product() if self.adapter is None else self.adapter.product
 
     def _interval(self) -> float:
@@ -215,7 +218,7 @@ class NodeSource(Poller):
         return await self._api(patience, headers_of(self.kind, token, basic=bool(self._node.api.basic_auth)))
 
     async def _ask_slow_leader(self, patience: float) -> None:
-        """After a turn without a complete answer, find out whether the leader is only slow."""
+        """After a poll has timed out, find out whether the leader is only slow, or does not answer at all."""
         if self._leads and self.adapter:
             now = asyncio.get_running_loop().time()
             self._slow = self._slow or PatientRequest(self.adapter.detection_path)

@@ -1,4 +1,4 @@
-"""Keeps the requests of the sidecar from adding to the load of a server that struggles."""
+"""Keeps the sidecar's requests from adding to the load of a server that is slow or rate-limiting."""
 
 from __future__ import annotations
 
@@ -13,15 +13,19 @@ from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.http import HttpAnswer
 
 PATIENT: Final = "patient request"
-"""The name of the tasks that wait for an answer. They end with the event loop."""
+"""The name of the tasks whose requests outlast their poll. They end with the event loop."""
 PATIENCE: Final = 10.0
-"""Seconds for which a request continues without an answer. A server can log one that its client ends."""
+"""Seconds for which a request stays open after its poll has given up on it.
+
+Cancelling it would save the server no work, and the server can log an error for it.
+"""
 
 _SLOW: Final = 3
-"""The number of successive late answers after which an endpoint gets a pause."""
+"""How many late answers in a row make the sidecar pause its requests to an endpoint."""
 _SLOW_PAUSE: Final = 3.0
+"""The longest pause after late answers, in seconds."""
 _LIMITED_PAUSE: Final = 16.0
-"""The longest pauses in seconds: after a late answer, and after the status 429."""
+"""The longest pause after the status 429, in seconds. The pause starts at 2 s, and doubles each time."""
 _REMEMBERED: Final = 60.0
 """Seconds after the last pause for which the server counts as overloaded."""
 
@@ -62,10 +66,11 @@ class Throttle:
         return self._reason if self._reason and _now() - self._paused_at < _REMEMBERED else ""
 
     async def send(self, key: Hashable, request: _Request, *, joins: bool = False) -> HttpAnswer:
-        """Return the answer to a new request. In the pause after a refusal, return that refusal again.
+        """Send ``request`` to the endpoint ``key`` as soon as that is allowed, and return the answer.
 
-        The caller limits the time. The request continues after that. A caller that ``joins`` also accepts
-        the answer to a request that is open already.
+        During the pause after a status 429, return that answer again without a request. If the caller's
+        timeout ends this call, the request continues. A caller that ``joins`` accepts the answer to a request
+        that is already open.
         """
         endpoint = self._endpoints.setdefault(key, _Endpoint())
         if joins and endpoint.open is not None:
@@ -87,7 +92,7 @@ class Throttle:
             gave_up = not sent.done()
 
     def count_late(self, successive: int) -> None:
-        """Add how many successive answers were late for a caller that waits beyond its turn."""
+        """Mark the server as slow if too many ``successive`` answers came after the end of their poll."""
         if successive >= _SLOW:
             self._reason, self._paused_at = _IS_SLOW, _now()
 

@@ -1,21 +1,26 @@
 """Adapter for Vault and OpenBao with integrated storage. The comments describe OpenBao 2.7.2.
 
+The "active" node serves the clients, and all others are standbys. Normally, the Raft leader is the active
+node, but the two can differ during a fault.
+
 ``sys/leader`` still names a leader after it died, and ``sys/health`` can report a node as active for more
 than ten seconds after it lost the quorum. So the adapter takes role and leader only from Raft: from the
-configuration that the node knows, and from the counters of the states that it entered.
+configuration that the node knows, and from the counters of the Raft states that it has entered.
 
 A standby forwards the requests that it can't answer to the active node. Without an active node, it redirects
 them instead, with any token and without one. It also does so if only the forwarding fails:
 ``vault_forwarding.py`` tells the two apart.
 
-Only the active node knows the logs of all members (``autopilot``). Every standby forwards this request, so it
-also tests the forwarding of a standby whose ``sys/health`` does not confirm that.
+Only the active node knows the log positions of all members (``autopilot``). Every standby forwards the
+request for them. So that request also tests the forwarding of a standby whose ``sys/health`` does not confirm
+it.
 
-The server writes all requests to its audit log, except those for its health, its leader and its seal. So each
-turn has only the first two. The others follow the ``Pace``, and their last answers apply in between.
+The server writes all requests to its audit log, except those for its health, its leader and its seal. So only
+``sys/health`` and ``sys/leader`` are requested in every poll. The audited requests follow the ``Pace``, and
+their last answers apply in between.
 
 A former leader can stay active. OpenBao then names the new leader in its configuration. Vault always names
-the active node there, but the terms in ``autopilot`` show that Raft has gone on.
+the active node there, but the terms in ``autopilot`` show that Raft has had another election.
 """
 
 from __future__ import annotations
@@ -101,23 +106,29 @@ from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
-"""Turns between two requests to the active node for the members. They show whether it serves clients."""
+"""Polls between two requests for the members on the active node. They also show whether it serves clients."""
 _PROBED_PAUSE: Final = 15
-"""Turns between those requests while the write probe works. They are then only needed to find new members."""
+"""Replaces ``_SERVED_PAUSE`` while the write probe works, because that shows whether the node serves.
+
+The requests are then needed only to find new members.
+"""
 _LOGS_PAUSE: Final = 5
-"""Turns between two requests for the logs of the members, if not all of their sidecars report them."""
+"""Polls between two requests for the members' log positions, while not all their sidecars report them."""
 _OPINION_PAUSE: Final = 10
-"""Turns between two requests for the active node's opinion about the members, while one has a problem."""
+"""Polls between two requests for the autopilot state on the active node, while a member has a problem."""
 _PAUSE: Final = 30
-"""Turns between two of any other audited request."""
+"""The usual number of polls between two audited requests to the same endpoint."""
 _TOLD_PAUSE: Final = 300
-"""Turns between two requests of a standby for the members, while the leader's sidecar reports each change."""
+"""Polls between two requests for the members on a standby, while the leader's sidecar reports each change."""
 _BUSY_TURNS: Final = 2
-"""Successive turns that a server can miss without a restart or a pause."""
+"""How many polls in a row can time out on a busy server. After more, it may have restarted or been paused."""
 _LEADER_VALID: Final = 3.0
-"""Seconds for which the last known leader applies without an answer. An older answer names no leader."""
+"""Seconds for which the last known leader still applies when a request for the members has no answer.
+
+A late answer that is older than this still gives the members, but not the leader.
+"""
 _MEMBERS_VALID: Final = 30.0
-"""Seconds after a request for which the members in its late answer are used."""
+"""Seconds after a request for which the members in its late answer are still used."""
 _NO_FORWARDED_READ: Final = OptionalHint(
     "the server does not report whether a standby can forward requests, and the test needs a token whose "
     f"policy has read on {AUTOPILOT.removeprefix('/v1/')}"
@@ -144,7 +155,7 @@ class _Leadership(NamedTuple):
 
 
 class VaultAdapter(Adapter):
-    """Reads the API of a Vault or OpenBao node. It does not report the HeartbeatTimeout."""
+    """Reads the API of a Vault or OpenBao node. That API does not report the HeartbeatTimeout."""
 
     kind = "vault"
     names = ("Vault", "OpenBao")
@@ -220,16 +231,16 @@ class VaultAdapter(Adapter):
         self._active: tuple[bool, str] | None = None
         """The last answer of ``sys/leader``, without the indices."""
         self._is_settled = False
-        """Whether Raft and ``sys/leader`` named one leader in the last turn, and no forwarding failed."""
+        """Whether Raft and ``sys/leader`` agreed on a leader in the last poll, and no forwarding failed."""
         self._servers: Servers | None = None
         self._leader_until = NEVER
         """Until when the leader in ``_servers`` applies."""
         self._late = 0
-        """The number of successive answers with the members that came too late for their turn."""
+        """The number of answers with the members, in a row, that came too late for their poll."""
         self._metrics: Metrics | None = None
         self._address = ""
         self._local_address = ""
-        """Its last address in the configuration that belongs to this host."""
+        """The node's last Raft address that belongs to this host."""
         self._future_voters: tuple[str, ...] = ()
         self._moved: tuple[tuple[str, str], ...] = ()
         self._seal = Seal()
@@ -238,14 +249,14 @@ class VaultAdapter(Adapter):
         self._forwarded_read = ForwardedRead()
         self._failed_forwarding: FailedForwarding | None = None
         self._names_active = False
-        """Whether ``sys/leader`` has named another node. With ``redact_addresses``, it never does."""
+        """Whether ``sys/leader`` has ever named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
         self._failed_turns = 0
         self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
         self._is_deposed = False
-        """Whether the node is active, but in a later term than that in which it led."""
+        """Whether the node is still active, although Raft has a later term than the one in which it led."""
         self._active_term = 0
         self._autopilot: Autopilot | None = None
         """The last answer of the autopilot, while the node is active and its requests succeed."""
@@ -372,7 +383,7 @@ class VaultAdapter(Adapter):
     def _named_leader(
         self, health: Health, servers: Servers | None, own_id: str | None, now: float
     ) -> tuple[RaftServer | None, bool]:
-        """Return the leader in the Raft configuration, and whether it shows that there is none."""
+        """Return the leader in the Raft configuration or None, and whether it proves that there is none."""
         is_from_api = self._servers is not None
         if servers is None or (is_from_api and now >= self._leader_until):
             return None, False
@@ -386,7 +397,7 @@ class VaultAdapter(Adapter):
     def _raft_leadership(
         self, health: Health, leader: Leader | None, servers: Servers | None, own_id: str | None, now: float
     ) -> _Leadership:
-        """Return what the Raft configuration and the counters of entered states prove."""
+        """Return the node's role and leader, from the Raft configuration and the counters of Raft states."""
         entered = None if self._metrics is None else self._entries.last(self._metrics.entered)
         named, has_no_leader = self._named_leader(health, servers, own_id, now)
         if named is None:
@@ -402,7 +413,10 @@ class VaultAdapter(Adapter):
         return _Leadership(role, named.node_id, named.address)
 
     def _test_forwarding(self, api: Api, health: Health, leader: Leader | None) -> None:
-        """Send a forwarded read if a standby does not report that it can forward. Name what stays unknown."""
+        """Test the forwarding of a standby whose ``sys/health`` does not confirm it, with a forwarded read.
+
+        If the test is not possible, add a hint that says why.
+        """
         is_unproven = health.standby and not health.ha_connection_healthy
         active = self._forwarded_read.active_address if leader is None else leader.address
         if not is_unproven or active != self._forwarded_read.active_address:
@@ -420,7 +434,11 @@ class VaultAdapter(Adapter):
     def _with_forwarding(
         self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float
     ) -> _Leadership:
-        """Add what the forwarding of requests shows. It decides about the leader if ``raft`` can't tell."""
+        """Return the role and leader ``raft``, corrected by whether this standby can forward requests.
+
+        If forwarding fails although there is evidence of a leader, the node is a follower that can't forward.
+        If it fails and ``raft`` can't tell who leads, the node has no leader.
+        """
         failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
         has_no_active = self._names_no_active(leader, health) or NO_ACTIVE in failures
         redirects = "redirect" in failures and not health.is_dr_secondary
@@ -470,7 +488,7 @@ class VaultAdapter(Adapter):
         )
 
     def _served(self, api: Api, health: Health, leader: Leader | None, now: float) -> list[RequestServed]:
-        """Return whether the node serves requests, if it is the active one."""
+        """Return the evidence whether the node serves requests. It is empty unless the node is active."""
         is_active = _claims_active(health, leader) and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
             self._intervals.hurry(now)  # a Vault standby redirects the request
@@ -479,10 +497,10 @@ class VaultAdapter(Adapter):
         return [] if served is None else [served]
 
     def _update_deposed(self, health: Health, logs: Autopilot | None) -> None:
-        """Detect an active node whose Raft term is higher than the term in which it led.
+        """Detect a node that is still active, although its Raft term is higher than the one in which it led.
 
-        Standbys report their term only to the active node, so their last report has the term in which it led.
-        Without a report, use the first term that the node had while it was active.
+        Standbys report their term only to the active node. So their last reports have the term in which this
+        node led. Without such a report, use the first term that the node had while it was active.
         """
         if health.standby:
             self._is_deposed, self._active_term = False, 0
@@ -534,7 +552,7 @@ class VaultAdapter(Adapter):
         return self._names_active and not leader.address and not health.ha_connection_healthy
 
     async def _update_servers(self, api: Api, health: Health) -> None:
-        """Request the members if that is due, and use an answer that came too late for an earlier turn."""
+        """Request the members if that is due, and use an answer that came too late for an earlier poll."""
         now = asyncio.get_running_loop().time()
         is_told = self._is_settled and self.situation.is_well and self.situation.reporting_leader is not None
         of_standby = _TOLD_PAUSE if is_told else _PAUSE
@@ -565,7 +583,10 @@ class VaultAdapter(Adapter):
                 self._seal.take_gauge(fails=self._metrics.seal_fails)
 
     async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
-        """Request the state of the autopilot. A standby needs it only for logs, future voters and moves."""
+        """Request the autopilot state if that is due, and return it. Otherwise, return None.
+
+        A standby needs it only if a log position is unknown, or if a member is a non-voter or may have moved.
+        """
         needs_logs = not self.situation.sees_logs and not api.backs_off
         has_nonvoters = self._servers is not None and not all(
             server.voter for server in self._servers.servers
@@ -587,7 +608,7 @@ class VaultAdapter(Adapter):
         return found
 
     def _autopilot_pause(self, health: Health, *, needs_logs: bool) -> int:
-        """Return the turns between two requests. The server audits them, so a healthy cluster gets few."""
+        """Return the polls between two requests for the autopilot state. A healthy cluster gets few."""
         if self._failed.get(AUTOPILOT) == "permission":
             return _PAUSE
         if needs_logs:
@@ -596,7 +617,11 @@ class VaultAdapter(Adapter):
         return _PAUSE if health.standby or (self.situation.is_well and all_healthy) else _OPINION_PAUSE
 
     async def _update_moved(self, api: Api, logs: Autopilot | None) -> None:
-        """Request the addresses of the servers if a missing member still reports to the active node."""
+        """Find the members that run at a new address.
+
+        A member may have moved if the sidecar can't reach it, although it still reports to the active node.
+        Only then, the addresses that the servers advertise are requested.
+        """
         servers, running = self._servers, set() if logs is None else logs.in_contact
         if servers is None or running.isdisjoint(self._missing()):
             self._moved = self._moved if logs is None else ()
@@ -619,7 +644,11 @@ class VaultAdapter(Adapter):
     def _own(
         self, servers: Servers, own_id: str | None, own_address: str, api_host: str
     ) -> RaftServer | None:
-        """Return the node itself. Without metrics, only the active node reports its address."""
+        """Return this node's entry in the Raft configuration, or None.
+
+        The node's id comes from its metrics. Without them, only the active node reports its address, so a
+        standby has to be found by its host.
+        """
         self.hints.pop("id", None)  # _find_own adds it again if it still applies
         at_address = (server.node_id for server in servers.servers if server.address == own_address)
         own_id = own_id or next(at_address, None) or self._moved_here()[0] or None

@@ -1,4 +1,4 @@
-"""The answers of Vault and OpenBao, and the requests for them."""
+"""The API responses of Vault and OpenBao, and the functions that request and decode them for ``vault.py``."""
 
 from __future__ import annotations
 
@@ -36,14 +36,18 @@ HA_STATUS: Final = "/v1/sys/ha-status"
 METRICS: Final = "/v1/sys/metrics"
 
 _METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)|seal_unreachable_time")
-"""The metrics also have the indices, but only as 32-bit floats. ``sys/leader`` has the exact numbers."""
+"""Matches the metrics that the adapter reads.
+
+The log indexes are not among them, because the metrics have them only as 32-bit floats. ``sys/leader`` has
+the exact numbers.
+"""
 
 _REPORT_INTERVAL: Final = 5.0
 """Seconds between two reports of a follower to the leader about its log."""
 _MISSING: Final = 2 * _REPORT_INTERVAL
-"""Seconds without a report after which the log of a follower stands still, as the leader sees it.
+"""Seconds without a report from a follower after which its log index counts as standing still.
 
-A former leader whose disk is full answers heartbeats, but sends no reports.
+For example, a former leader whose disk is full answers heartbeats, but sends no reports.
 """
 
 _NO_UPGRADE: Final = {"", "idle", "disabled"}
@@ -58,7 +62,7 @@ _Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 
 
 class Health(Struct, frozen=True):
-    """``sys/health``."""
+    """The response of ``sys/health``."""
 
     initialized: bool
     sealed: bool
@@ -87,7 +91,7 @@ class Health(Struct, frozen=True):
 
     @property
     def is_dr_secondary(self) -> bool:
-        """Whether the cluster only replicates another one. It then refuses all requests with a token."""
+        """Whether the cluster only replicates another one, and so refuses all requests with a token."""
         return self.replication_dr_mode == "secondary"
 
     @property
@@ -97,10 +101,10 @@ class Health(Struct, frozen=True):
 
 
 class Leader(Struct, frozen=True):
-    """``sys/leader``: the active node, and the indices of the requested node."""
+    """The response of ``sys/leader``: the active node, and the log indexes of the node that was asked."""
 
     is_self: bool = False
-    """A standby of OpenBao 2.6 omits it."""
+    """Whether the node that was asked is the active one. A standby of OpenBao 2.6 omits the field."""
     leader_address: Annotated[str, Meta(max_length=512)] = ""
     """The URL to which a standby redirects."""
     leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""
@@ -114,7 +118,7 @@ class Leader(Struct, frozen=True):
 
 
 class SealStatus(Struct, frozen=True):
-    """``sys/seal-status``."""
+    """The response of ``sys/seal-status``."""
 
     storage_type: str
     recovery_seal: bool | None = None
@@ -122,7 +126,11 @@ class SealStatus(Struct, frozen=True):
 
     @property
     def auto_unseal(self) -> bool | None:
-        """Whether the server unseals itself. Older versions report the type of the recovery keys instead."""
+        """Whether the server unseals itself. None if that is unknown.
+
+        ``recovery_seal`` takes precedence, because older versions report the type of the recovery keys in
+        ``type``.
+        """
         return self.recovery_seal or (self.type != "shamir" if self.type else self.recovery_seal)
 
 
@@ -184,7 +192,7 @@ class _Upgrade(Struct, frozen=True):
 
 
 class Autopilot(Struct, frozen=True):
-    """What the active node knows about the members."""
+    """The autopilot state: what the active node knows about the members."""
 
     leader: Id
     servers: dict[str, _Log]
@@ -203,7 +211,7 @@ class Autopilot(Struct, frozen=True):
 
     @property
     def has_node_types(self) -> bool:
-        """Whether it reports which members are meant to vote."""
+        """Whether the autopilot reports which members are meant to vote."""
         return any(server.node_type for server in self.servers.values())
 
     @property
@@ -214,14 +222,14 @@ class Autopilot(Struct, frozen=True):
 
     @property
     def health(self) -> tuple[tuple[str, bool], ...]:
-        """Whether it regards each member as healthy."""
+        """Pairs of a member's id, and whether the autopilot regards that member as healthy."""
         return tuple(
             (server.id, server.healthy) for server in self.servers.values() if server.healthy is not None
         )
 
     @property
     def terms(self) -> tuple[int, int]:
-        """The term of the active node, and the latest one in which another member reported to it, or 0."""
+        """The active node's own term, and the highest term that another member has reported to it, or 0."""
         own = max((log.last_term for log in self.servers.values() if log.id == self.leader), default=0)
         return own, max((log.last_term for log in self.servers.values() if log.id != self.leader), default=0)
 
@@ -255,7 +263,10 @@ class Metrics(Struct, frozen=True):
     fsm_pending: int | None = None
     entered: Mapping[Role, int] = {}
     seal_fails: bool | None = None
-    """None if the gauge is missing. It expires between two tests if the retention time is short."""
+    """Whether the last test of the seal failed. None if the gauge for that is missing.
+
+    The gauge expires between two tests if the metrics' retention time is short.
+    """
 
 
 async def ask_health(api: Api) -> Health:
@@ -264,7 +275,11 @@ async def ask_health(api: Api) -> Health:
 
 
 async def ask_any_health(api: Api) -> Health:
-    """Request the health in any state. There are many status codes, so only the body shows that state."""
+    """Request the health, whatever state the server is in.
+
+    The endpoint has a different status code for each state, so the status is ignored, and only the body is
+    read.
+    """
     answer = await api.get(HEALTH)
     if answer.content_type != "application/json":
         reason = "content_type" if answer.status == 200 else "status"
@@ -299,9 +314,10 @@ def autopilot_in(answer: HttpAnswer) -> Autopilot | None:
 
 
 def member_logs(found: Autopilot, age: float) -> list[MemberLog]:
-    """Return the logs in a response that is ``age`` seconds old.
+    """Return the members' log positions from an autopilot state that is ``age`` seconds old.
 
-    After an election, the index of a member is 0 until its first report, which should come in five seconds.
+    After an election, a member's index is 0 until its first report, which should come within five seconds.
+    Such a member is left out until that report is overdue.
     """
     contacts = ((log, parse_go_duration(log.last_contact) or 0.0) for log in found.servers.values())
     return [
@@ -349,10 +365,11 @@ async def ask_seal_status(api: Api) -> SealStatus:
 
 
 async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tuple[tuple[str, str], ...]:
-    """Request the address that each server advertises. Return the ids of those with a new one, and that one.
+    """Return the id and the new address of each member that runs at a different address from its Raft one.
 
-    The answer has no ids. So a new address belongs to the member with that host name, or else to the only
-    one that is ``running`` although no server has its address.
+    ``sys/ha-status`` has the addresses and host names, but no ids. A member has moved if it is ``running``,
+    although no server advertises its Raft address. If there is one such member and one new address, they
+    belong together. Otherwise, the member's id must be the host name.
     """
     nodes = (await read(api, HA_STATUS, _HA_STATUS)).nodes
     advertised = {node.cluster_address.removeprefix("https://"): node.hostname for node in nodes}
@@ -414,17 +431,18 @@ def read_metrics(body: bytes) -> Metrics:
 
 
 class StateEntries:
-    """Finds the latest state of a node from the counters of entered states."""
+    """Infers a node's present Raft role from its counters of how often it has entered each role."""
 
     def __init__(self) -> None:
         self._before: Mapping[Role, int] = {}
         self._last: Role | None = None
 
     def last(self, entered: Mapping[Role, int]) -> Role | None:
-        """Return the latest state, given the current counters. None if it is unknown.
+        """Return the role that the node entered last, given the present counters. None if that is unknown.
 
-        It is the state of the only counter, or of the only one that increased. If a counter decreased or is
-        missing, the process restarted, or the oldest metrics expired. If all expired, the state is unchanged.
+        That is the role of the only counter that exists, or of the only one that has increased. If a counter
+        has decreased or is missing, the process has restarted, or the oldest metrics have expired. If all
+        have expired, the role is unchanged.
         """
         before, self._before = self._before, entered
         is_reset = any(entered.get(role, -1) < count for role, count in before.items())
@@ -436,12 +454,12 @@ class StateEntries:
         return self._last
 
     def learn(self, role: Role) -> None:
-        """Set the current state from another source, if the counters do not show it."""
+        """Set the role from another source, if the counters do not show it."""
         self._last = self._last or role
 
 
 class Terms:
-    """Omits the term of an earlier leader: the gauge of a server follows an election only after a while."""
+    """Filters out an outdated term. After an election, a server's gauge shows the old term for a while."""
 
     def __init__(self) -> None:
         self._leader = ""
@@ -449,7 +467,7 @@ class Terms:
         """The first term that the node reported under the present leader, and under the previous one."""
 
     def current(self, term: int, leader: str | None) -> int | None:
-        """Return the ``term`` that a node with this ``leader`` reports, unless it is 0 or old."""
+        """Return the ``term`` that the node reports, or None if it is 0 or from before this ``leader``."""
         if leader and leader != self._leader:
             self._leader, self._first, self._past = leader, 0, self._first or self._past
         if term <= self._past:
@@ -460,7 +478,7 @@ class Terms:
 
 
 def _is_again_follower(before: Mapping[Role, int], entered: Mapping[Role, int]) -> bool:
-    """Return whether a follower became candidate, and follower again each time."""
+    """Return whether the node has been a candidate since ``before``, and returned to follower each time."""
     candidate, follower = (
         entered.get(role, 0) - before.get(role, 0) for role in (Role.CANDIDATE, Role.FOLLOWER)
     )

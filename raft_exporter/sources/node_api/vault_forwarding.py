@@ -1,7 +1,8 @@
 """Tests whether a standby of Vault or OpenBao can forward requests, and whether it has a leader if it can't.
 
-A standby without a leader redirects its clients too, and still names the last active node. So it needs
-evidence of a leader from after the forwarding failed.
+A standby that can't forward redirects its clients. But so does a standby without a leader, and it still names
+the last active node. To tell the two apart, the sidecar needs evidence that a leader has worked after the
+forwarding began to fail.
 """
 
 from __future__ import annotations
@@ -28,20 +29,27 @@ from raft_exporter.sources.node_api.vault_answers import (
 )
 
 _READ_PAUSE: Final = 20
-"""Turns between two forwarded reads. The servers audit each one."""
+"""Polls between two forwarded reads. The servers write each one to the audit log."""
 _REFUSED_PAUSE: Final = 60
+"""Polls between two forwarded reads while the token lacks the permission for them."""
 _READ_PATIENCE: Final = 40.0
-"""Seconds. If its packets are dropped, a standby holds a request for up to 30 s, and then redirects it."""
+"""The timeout of a forwarded read, in seconds.
+
+If its packets are dropped, a standby holds a request for up to 30 s, and only then redirects it.
+"""
 _FORGETS_LEADER: Final = 3
-"""HeartbeatTimeouts within which a follower stops naming a leader that sends no heartbeats."""
+"""The number of HeartbeatTimeouts within which a follower stops naming a leader that sends no heartbeats."""
 _NOTICE: Final = 2.0
 """Seconds that the leader's sidecar needs to notice a closed port, or the end of the leadership."""
 _COMMITS: Final = 3
-"""Turns with commits that prove a working leader. One that fails to become active commits only briefly."""
+"""In how many polls the commit index must grow to prove that a leader works.
+
+One is not enough: a leader that fails to become active commits too, but only briefly.
+"""
 _COMMIT_VALID: Final = 3.0
-"""Seconds for which the last of these commits is evidence."""
+"""Seconds for which the last growth of the commit index still shows that the leader works."""
 _RECENT_TURNS: Final = 3
-"""Turns within which a follower has what the leader has committed."""
+"""Within how many polls a follower must reach the log index that the leader has reported."""
 _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests of the redirect, and the timeout of each."""
 _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_initialized", "removed"}
@@ -49,9 +57,10 @@ _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_i
 
 
 class ForwardedRead:
-    """Sends a read that only the active node answers, in the background. It is for one active node.
+    """Tests a standby's forwarding to one active node, with a background read that only that node answers.
 
-    A read that hangs proves nothing, because the active node can be the cause. The last result then stays.
+    A read that hangs proves nothing about the forwarding, because the active node can be the cause. The
+    previous result then stays.
     """
 
     def __init__(self, active_address: str = "") -> None:
@@ -59,9 +68,9 @@ class ForwardedRead:
         self.failure = ""
         """``redirect`` or ``NO_ACTIVE`` if the standby did not forward the last read. Otherwise empty."""
         self.redirect_url = ""
-        """The API to which it redirected that read. ``redact_addresses`` does not hide it."""
+        """The URL to which the standby redirected the last read. ``redact_addresses`` does not hide it."""
         self.is_refused = False
-        """The token lacks the permission. A standby can refuse that without asking the active node."""
+        """The token lacks the permission for the read. A standby can refuse it without forwarding it."""
         self._sent: asyncio.Task[None] | None = None
         self._hangs = False
 
@@ -93,7 +102,10 @@ class FailedForwarding:
     def __init__(self, active: Leader, addresses: Collection[str], now: float) -> None:
         self.active_address = active.address
         self._names_member = active.address in addresses
-        """It doesn't with ``redact_addresses``, or with a wrong ``cluster_addr``."""
+        """Whether the active node's address is a member's Raft address.
+
+        It is not with ``redact_addresses``, or with a wrong ``cluster_addr``.
+        """
         self._redirect_fails = False
         self._test: asyncio.Task[None] | None = None
         self._tested_at = NEVER
@@ -105,9 +117,10 @@ class FailedForwarding:
     def followed_address(
         self, active: Leader, reporting: ReportingLeader | None, now: float, *, has_no_active: bool
     ) -> str:
-        """Add the evidence of a turn. Return the address of the node's leader, or an empty text.
+        """Add the evidence of one poll, and return the address of the standby's leader. Empty without proof.
 
-        If the standby ``has_no_active`` node, commits prove nothing: leaders that never become active commit.
+        The proof is a report of the leader's sidecar, or a commit index that keeps growing. If the standby
+        ``has_no_active`` node, commits prove nothing, because leaders that never become active commit too.
         """
         if active.raft_committed_index > self._commit_index:
             self._commit_index, self._committed_at = active.raft_committed_index, now
@@ -121,11 +134,17 @@ class FailedForwarding:
         return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
 
     def outlasts_election(self, heartbeat_timeout: float, now: float) -> bool:
-        """Return whether the standby's own Raft would have given up a leader that failed at the beginning."""
+        """Return whether forwarding has failed for too long for a dead leader to explain it.
+
+        If the leader had died when the failure began, the standby's Raft would have stopped naming it by now.
+        """
         return now - self._began >= _FORGETS_LEADER * heartbeat_timeout
 
     def redirect_fails(self, api: Api, url: str, now: float) -> bool:
-        """Return whether ``url`` led to no active node. The test has no token, and blocks no turn."""
+        """Return whether the redirect to ``url`` led to no active node when it was last tested.
+
+        The test runs in the background, and sends no token.
+        """
         is_due = now - self._tested_at >= _REDIRECT_PAUSE and (self._test is None or self._test.done())
         if is_due and url and (there := api.at(url, _REDIRECT_PAUSE)):
             self._test, self._tested_at = start_once(PATIENT, self._follow_redirect(there)), now
@@ -138,7 +157,11 @@ class FailedForwarding:
             self._redirect_fails = error.reason in _NO_ACTIVE_THERE
 
     def _is_confirmed_by(self, reporting: ReportingLeader, now: float) -> bool:
-        """Return whether the active node still leads, and this node has its log. This needs no writes."""
+        """Return whether the leader's report proves that this standby follows it, even in an idle cluster.
+
+        The report must be about the active node and from after the failure began. This node must also have
+        reached the leader's log index from a few polls ago.
+        """
         return (
             (self.active_address == reporting.address or not self._names_member)
             and now - reporting.age >= self._began + _NOTICE

@@ -1,4 +1,7 @@
-"""The seal of Vault and OpenBao: its kind, and whether it works. These requests are not audited."""
+"""Whether a Vault or OpenBao server uses auto-unseal, and whether that seal, such as a KMS, still works.
+
+The server does not write the requests of this module to its audit log.
+"""
 
 from __future__ import annotations
 
@@ -15,13 +18,19 @@ from raft_exporter.sources.node_api.vault_answers import ask_seal_status
 
 BACKEND_STATUS: Final = "/v1/sys/seal-backend-status"
 _BACKEND_PAUSE: Final = 3
-"""Turns between two requests for the state of the seal."""
+"""Polls between two requests for the health of the seal."""
 _KIND_PAUSE: Final = 30 * EVERY
-"""Turns between two requests for the seal type, which changes only with a migration."""
+"""Polls between two requests for the seal's type, which changes only with a migration."""
 GAUGE_PAUSE: Final = 7
-"""Turns between two requests for the gauge. The server sets it every 60 s, which is no multiple of this."""
+"""Polls between two requests for the metrics, while only a gauge there shows the seal's health.
+
+The server sets that gauge every 60 s, which is not a multiple of this pause.
+"""
 _FAILURE_VALID: Final = 660
-"""Turns for which a failure counts without a newer result. A new active server tests after ten minutes."""
+"""For how many polls a failed test of the seal counts without a newer result.
+
+This is just over ten minutes, after which a new active server has run its first test.
+"""
 _NO_RESULT: Final = OptionalHint(
     "the server has not reported a test of its seal yet, so seal_failing can't fire. If this lasts for ten "
     "minutes, check that the token has read on sys/metrics, that telemetry.prometheus_retention_time is "
@@ -37,21 +46,28 @@ _BACKENDS: Final = Decoder(_Backends)
 
 
 class Seal:
-    """What the server last reported. It tests the seal every ten minutes, and only while it is active."""
+    """What the server last reported about its seal.
+
+    The server tests its seal every ten minutes, and only while it is active.
+    """
 
     def __init__(self) -> None:
         self.auto_unseal: bool | None = None
         self._is_active = False
         self._fails_for = 0
-        """The turns for which the last failure still counts."""
+        """The number of polls for which the last failed test still counts."""
         self._wait = 0
         self._has_backend_status = True
-        """Vault has this endpoint since version 1.15. OpenBao has a gauge instead."""
+        """Whether the server has ``sys/seal-backend-status``, like Vault since 1.15. OpenBao has a gauge."""
         self._had_gauge = False
 
     @property
     def fails(self) -> bool:
-        """Whether the last known test has failed. Losing the gauge or the leadership repairs nothing."""
+        """Whether the last known test of the seal has failed.
+
+        This stays true if the gauge expires or the server becomes a standby, because neither repairs the
+        seal.
+        """
         return self._fails_for > 0
 
     @property
@@ -65,12 +81,15 @@ class Seal:
         return _NO_RESULT if self.needs_gauge and not self._had_gauge else ""
 
     def take_gauge(self, *, fails: bool | None) -> None:
-        """Add what the metrics of the server say. None: they lack the gauge."""
+        """Record whether the seal ``fails`` according to the server's metrics. None: they lack the gauge."""
         if self.needs_gauge and fails is not None:
             self._fails_for, self._had_gauge = _FAILURE_VALID if fails else 0, True
 
     def reset(self) -> None:
-        """The server is down or sealed. When it is back, it has used the seal, and can be another version."""
+        """Forget the results, because the server is down or sealed.
+
+        If it returns, it has unsealed itself, so the seal works. It can also be a different version then.
+        """
         self._fails_for, self._has_backend_status, self._had_gauge = 0, True, False
 
     async def update(self, api: Api, *, is_active: bool) -> None:

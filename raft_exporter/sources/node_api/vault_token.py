@@ -29,16 +29,18 @@ NO_FORWARDING: Final = "X-Vault-No-Request-Forwarding"
 _RENEW: Final = "/v1/auth/token/renew-self"
 _LOOKUP: Final = "/v1/auth/token/lookup-self"
 _TIMEOUT: Final = 10.0
-"""A standby forwards these requests to the active node."""
+"""The timeout of a renewal or a login, in seconds. A standby has to forward these to the active node."""
 _INTERVAL: Final = 5.0
-"""Seconds between two looks at the token."""
+"""Seconds between two checks whether the token has changed, or is due for renewal."""
 _RETRY: Final = 15.0
+"""Seconds until the next attempt after a failed renewal or login."""
 _SOON: Final = 3 * 86400.0
 _SHARE: Final = 0.1
+"""A token expires soon if less than ``_SHARE`` of its lifetime is left, and less than ``_SOON`` seconds."""
 _MAX_ERROR: Final = 300
 _DR_SECONDARY: Final = b"path disabled in replication DR secondary mode"
 _REFUSED: Final = frozenset({400, 401, 403, 404})
-"""The statuses of a wrong role, account or mount. A sealed or overloaded server has other ones."""
+"""The statuses of a login with a wrong role, account or mount. A sealed or busy server sends other ones."""
 
 
 class _Auth(Struct, frozen=True):
@@ -69,7 +71,7 @@ _ERRORS: Final = Decoder(_Errors)
 
 
 class TokenKeeper:
-    """Renews the configured token, or logs in again and again.
+    """Renews the configured token before it expires, or logs in again to get a new one.
 
     ``connect`` returns the API with the headers for a token. ``configured`` returns the configured token.
     """
@@ -84,7 +86,7 @@ class TokenKeeper:
         self._connect = connect
         self._configured = configured
         self._token: Secret | None = None
-        """The token whose end is known."""
+        """The token that ``_ends_at`` and ``_lifetime`` describe."""
         self._due = 0.0
         self._ends_at: float | None = None
         self._lifetime = 0.0
@@ -103,9 +105,10 @@ class TokenKeeper:
 
     @property
     def ends_in(self) -> float | None:
-        """Seconds until the token ends, if that is soon and it was not renewed. Otherwise None.
+        """Seconds until the token expires, if that is soon and it was not renewed. Otherwise None.
 
-        Another program can write a new token in time. That is late if a tenth of the lifetime is left.
+        Another program may write a new token to the file in time. So the expiry counts as soon only in the
+        last tenth of the token's lifetime, and in its last three days.
         """
         if self._ends_at is None:
             return None
@@ -139,12 +142,13 @@ class TokenKeeper:
 
     async def _renew(self, token: Secret) -> None:
         api = (await self._connect(_TIMEOUT, token)).without(NO_FORWARDING)
-        # Without the permission, or if the token is not renewable, it only matters when it ends.
+        # If the renewal is forbidden or the token is not renewable, the lookup below still finds its expiry.
         renewed = await api.post(_RENEW, {})
         if renewed.status == HTTPStatus.OK:
             knows_lifetime = self._lifetime > 0
             self._note(decode(_RENEW, renewed, _GRANTED).auth.lease_duration)
-            if knows_lifetime:  # near the end of a token, a renewal does not show it
+            # Near a token's maximum TTL, a renewal does not show its lifetime. So that needs one lookup.
+            if knows_lifetime:
                 return
         found = await api.get(_LOOKUP)
         if found.status == HTTPStatus.OK:
@@ -174,9 +178,9 @@ class TokenKeeper:
         self._note(auth.lease_duration)
 
     def _note(self, ttl: float, lifetime: float = 0.0) -> None:
-        """Remember when the token ends. A ttl of 0 means never.
+        """Record that the token expires in ``ttl`` seconds (0: never), and renew it after half of that time.
 
-        Near its maximum lifetime, each renewal of a token adds less time.
+        Near its maximum TTL, each renewal of a token adds less time. So the longest known lifetime is kept.
         """
         now = asyncio.get_running_loop().time()
         self._lifetime = max(self._lifetime, ttl, lifetime)

@@ -35,28 +35,43 @@ _log = logging.getLogger(__name__)
 _RETRY: Final = 1.0
 """Seconds between two probes at the start of a failure, so that the end of a failover is measured exactly."""
 _QUICK_RETRIES: Final = 60
-"""The number of these probes. Later ones have the usual interval, because the server can log each error."""
+"""How many failed probes in a row use ``_RETRY``.
+
+Later ones have the usual interval, because the server can log each error.
+"""
 _LONGEST_WAIT: Final = 60.0
-"""Seconds for which a probe stays open at most. A hung server keeps each request that its client abandons."""
+"""The most seconds for which a probe stays open.
+
+The wait grows up to this limit during a hang, because a hung server keeps each abandoned request in memory.
+"""
 _LONGEST_PAUSE: Final = 300.0
-"""Seconds between two probes that can't tell, at most. Consul logs an error for each forbidden request."""
+"""The longest pause, in seconds, after probes that can't tell. Consul logs each forbidden request."""
 _STEP: Final = 1.0
 """Seconds between two checks for a new leader or a new token, while the probe waits."""
 _MAX_ERROR: Final = 200
 
 _FAILURES: Final = {"redirect", "refused", "timeout"}
-"""The errors that each client would get. A TLS error can be the fault of the sidecar's own files."""
+"""The errors that any client would get too, so that they count as a failed write.
+
+Other errors can't tell. For example, a TLS error can be caused by the sidecar's own files.
+"""
 _RATE_LIMIT: Final = re.compile(r"rate limit", re.IGNORECASE)
 _TOKEN: Final = re.compile(r"permission denied|ACL (token )?(not found|expired)", re.IGNORECASE)
 _BY_DESIGN: Final = re.compile(r"must be running version|DR secondary")
-"""Some versions send these refusals with a status from 500, which otherwise means that the write failed."""
+"""Three patterns for refusals that are no outage: a rate limit, a bad token, and an unsupported request.
+
+Some versions send these with a status of 500 or more, which otherwise means that the write failed.
+"""
 
 _TURN_OFF: Final = "remove node.api.write_probe"
 _SEE_RECIPE: Final = "docs/operations.md#turn-on-the-write-probe"
 
 
 class Answer(NamedTuple):
-    """The result of one probe. ``error`` is why it has not worked, and ``remedy`` helps if it can't tell."""
+    """The result of one probe.
+
+    ``error`` says why the probe did not work. If the result is "can't tell", ``remedy`` says how to fix that.
+    """
 
     result: WriteResult
     error: str = ""
@@ -72,7 +87,10 @@ class ProbeTarget(NamedTuple):
 
 
 def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> Answer:
-    """Return what a response means. Only an error of the server is a failure, and not a refusal."""
+    """Return what the response to a probe means for writes.
+
+    Only a server error is a failed write. A refusal, as of the token or by a rate limit, can't tell.
+    """
     if answer.status == request.status and answer.body.startswith(request.answer):
         return Answer(WriteResult.WORKED)
     text = _error_text(answer.body)
@@ -94,7 +112,7 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
 
 
 def _error_text(body: bytes) -> str:
-    """Vault and OpenBao wrap their errors in JSON. The other systems send plain text."""
+    """Return the error in a response. Vault and OpenBao wrap it in JSON, and the others send plain text."""
     text = body[: 16 * _MAX_ERROR].decode(errors="replace")
     with suppress(msgspec.DecodeError, KeyError):
         return " ".join(msgspec.json.decode(text, type=dict[str, list[str]])["errors"])
@@ -109,9 +127,12 @@ class WriteProbe:
         self.log = WriteProbeLog()
         self.totals = dict.fromkeys(WriteResult, 0)
         self.durations = Histogram()
-        """The seconds of the probes that have worked."""
+        """The histogram of the durations of the probes that have worked."""
         self.last: Answer | None = None
-        """None before the first result, and while no probe runs."""
+        """The result of the latest probe.
+
+        None before the first result, and while the probe is not running.
+        """
 
     async def run(
         self, target: Callable[[], ProbeTarget], connect: Callable[[float], Awaitable[Api]]
@@ -135,7 +156,8 @@ class WriteProbe:
             took = self._now() - began
             if answer.result is WriteResult.WORKED:
                 patience = FAILED_AFTER
-                # The phase stays. Otherwise, a pause would align the probes of all sidecars.
+                # Keep the probe's original rhythm. Otherwise, the end of a pause would align the probes of
+                # all sidecars.
                 await asyncio.sleep(INTERVAL - took % INTERVAL)
                 continue
             if took >= patience:
@@ -154,10 +176,11 @@ class WriteProbe:
         connect: Callable[[float], Awaitable[Api]],
         patience: float,
     ) -> Answer:
-        """Send one probe, and record its result.
+        """Send one probe, wait up to ``patience`` seconds, and record its result.
 
-        In a lasting hang, a probe stays open for longer and longer, and succeeds as soon as the server works
-        again. But one that was forwarded to a dead leader never does, so a new leader ends it.
+        In a lasting hang, the caller raises ``patience``, so the open probe succeeds as soon as the server
+        works again. But a probe that was forwarded to a dead leader never does. So a new leader ends the
+        wait, after at least 5 s.
         """
         began = self._now()
         self.log.sent(began)
@@ -203,10 +226,11 @@ def _is_new(target: ProbeTarget, used: ProbeTarget) -> bool:
 
 
 def _pause(result: WriteResult, repeated: int) -> float:
-    """Return the seconds between the start of a probe that has not worked, and that of the next one.
+    """Return the seconds from the start of a probe that has not worked to the start of the next one.
 
-    ``repeated`` is the number of probes in a row with this result. After refusals, the pauses are 5, 5, 5,
-    10 and 20 s, and so on: a server that has just become the leader refuses a valid token for some seconds.
+    ``repeated`` is the number of probes in a row with this result. After refusals, the pauses are 5, 5, 5, 10
+    and 20 s, and so on. The first ones are short, because a server that has just become the leader refuses a
+    valid token for some seconds.
     """
     if result is WriteResult.FAILED:
         return _RETRY if repeated <= _QUICK_RETRIES else INTERVAL
