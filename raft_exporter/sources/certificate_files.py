@@ -1,4 +1,7 @@
-"""Reads when the sidecar's own client certificates and CAs expire, and the names in a certificate."""
+"""Reads from certificate files when they expire, and which names they are valid for.
+
+The health checks use this to warn before the sidecar's own client certificates and CAs expire.
+"""
 
 from __future__ import annotations
 
@@ -18,16 +21,20 @@ from raft_exporter.health.inputs.certificates import Certificate, CertificateFil
 from raft_exporter.runtime.watched_files import state_of
 
 _INTERVAL: Final = 5.0
-"""Seconds between two looks for changed files."""
+"""Seconds between two checks whether the files have changed."""
 _MAX_BYTES: Final = 4 << 20
 _PEM: Final = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
 _VERSION, _EXTENSIONS, _UTC_TIME, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x17, 0x82, 0x87
 """Tags of DER."""
 _ALTERNATIVE_NAMES: Final = bytes((0x55, 0x1D, 0x11))
+"""The DER encoding of the id of the extension subjectAltName (2.5.29.17)."""
 
 
 class CertificateFiles:
-    """The ``files`` in the TLS settings that ``settings`` returns by their key."""
+    """Keeps ``files`` up to date with the certificates that the sidecar's TLS settings name.
+
+    ``settings`` returns those settings by their configuration key, such as ``probe.tls``.
+    """
 
     def __init__(self, settings: Callable[[], Mapping[str, TlsConfig | None]]) -> None:
         self.files: tuple[CertificateFile, ...] = ()
@@ -59,9 +66,11 @@ def _paths(settings: Mapping[str, TlsConfig | None]) -> Iterator[tuple[str, str]
 
 
 def read(key: str, path: str) -> CertificateFile | None:
-    """Return the certificate that limits a file. None if it has none: the connection then names the error.
+    """Return the certificate in a file whose expiry makes that file unusable.
 
-    Each certificate of a client's chain must be valid. Of the CAs, one is enough, as during a rotation.
+    In a client's chain, that is the first one to expire, because each must be valid. In a file of CAs, it is
+    the last one, because one is enough, as during a rotation. Return None if the file has no readable
+    certificate: the connection that uses the file then reports the error.
     """
     with suppress(OSError, ValueError, IndexError), Path(path).open("rb") as file:
         found = _certificates(file.read(_MAX_BYTES))
@@ -71,7 +80,7 @@ def read(key: str, path: str) -> CertificateFile | None:
 
 
 def chain_end(pem: str) -> float:
-    """Return the Unix time at which the first certificate of a chain expires. Infinity if it is damaged."""
+    """Return the earliest Unix time at which a certificate of a chain expires. Infinity if it is damaged."""
     with suppress(ValueError, IndexError):
         return min(certificate.unix_end for certificate in _certificates(pem.encode()))
     return math.inf

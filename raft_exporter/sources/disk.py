@@ -1,4 +1,7 @@
-"""Measures the node's data directory: its free space, and the size of the Raft data."""
+"""Measures the node's data directory: its free space, and the size of the Raft data.
+
+The health checks use the free space to detect a full disk, and the metrics export both.
+"""
 
 from __future__ import annotations
 
@@ -27,18 +30,19 @@ _PARTS: Final = {
     "snapshots": ("snapshots", "rsnapshots", "wsnapshots"),
     "state": ("vault.db", "db.sqlite", "db.sqlite-wal"),
 }
+"""The names of the files and directories that make up each part of the Raft data, on any system."""
 _FOLDERS: Final = ("", "raft", "server/raft")
-"""The names of the files and directories with Raft data, and where the systems keep them."""
+"""The folders below the data directory in which the systems keep those files."""
 _UNMAPPED: Final = 65534
-"""In a user namespace, as under the systemd unit, the files of all other users seem to have this owner."""
+"""The user id that all other users' files seem to have in a user namespace, as under the systemd unit."""
 
 
 class DataDirectory:
-    """The configured directory ``path``, or else the one that the node ``reported``.
+    """Measures the data directory: the configured ``path``, or else the one that the node has ``reported``.
 
-    ``free`` is its free space in bytes, or None if it is unknown. It is 0 if no new file is possible.
-    ``sizes`` has the bytes of each part of the Raft data that the sidecar can see. ``server_dir`` is the
-    directory with the folder ``raft``, and ``owner`` the user who owns that folder. Both can be empty.
+    ``free`` is its free space in bytes, or None if that is unknown. It is 0 if no inode is left. ``sizes``
+    has the bytes of each part of the Raft data that the sidecar can see. ``server_dir`` is the directory that
+    contains the folder ``raft``, and ``owner`` is the user who owns that folder. Both are empty if unknown.
     """
 
     def __init__(self, path: str | None, reported: Callable[[], str] = str) -> None:
@@ -55,7 +59,7 @@ class DataDirectory:
         self._tasks.start("disk", self._run)
 
     async def close(self) -> None:
-        """Stop. A disk that hangs does not delay this."""
+        """Stop measuring. A hung disk does not delay this."""
         await self._tasks.close()
 
     async def _run(self) -> None:
@@ -65,7 +69,10 @@ class DataDirectory:
             await asyncio.sleep(_INTERVAL)
 
     async def _measure(self, path: str) -> None:
-        """Measure once. While the disk hangs, this waits, so that only one thread hangs."""
+        """Measure once, in a thread.
+
+        If the disk hangs, wait for that thread, so that no more threads pile up.
+        """
         measuring = asyncio.get_running_loop().run_in_executor(
             None, lambda: (_free(path), _sizes(path), *_raft_folder(path))
         )

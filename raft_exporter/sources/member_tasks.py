@@ -1,4 +1,4 @@
-"""Runs one task for each member. Their requests begin at the same moments."""
+"""Runs one background task for each member, such as a prober, and aligns the times of their requests."""
 
 from __future__ import annotations
 
@@ -10,13 +10,14 @@ from typing import Final, Generic, Protocol, TypeVar
 from raft_exporter.runtime.tasks import Tasks
 
 MAX_INTERVALS: Final = 1.2
-"""The longest time between two turns, in intervals."""
+"""The longest wait that :func:`next_turn` can cause, as a multiple of the interval."""
 
 
 def next_turn(now: float, interval: float) -> float:
-    """Return when to send the next request: at a multiple of ``interval``, not right after ``now``.
+    """Return when to send the next request: at the next multiple of ``interval`` that is not too close.
 
-    So all requests of a sidecar begin together. Each wake-up of the process costs as much as a request.
+    The result is between 0.2 and 1.2 intervals after ``now``. So all tasks of a sidecar send their requests
+    together, which saves CPU: each wake-up of the process costs as much as a request.
     """
     return math.ceil(now / interval + MAX_INTERVALS - 1) * interval
 
@@ -34,7 +35,7 @@ class Clock:
 
 
 class Worker(Protocol):
-    """An object that works for one member."""
+    """A task that serves one member, such as a prober or a fetcher of reports."""
 
     async def run(self) -> None:
         """Work until cancelled."""
@@ -46,7 +47,11 @@ W = TypeVar("W", bound=Worker)
 
 
 class PerMember(Generic[Place, W]):
-    """The workers of one kind. ``make`` creates a worker for a member and its place, such as an address."""
+    """Keeps one worker running for each member.
+
+    ``make`` creates a worker from a member's id and its place. The place is what the worker connects to, such
+    as an address with its TLS settings.
+    """
 
     def __init__(self, make: Callable[[str, Place], W]) -> None:
         self._make = make

@@ -1,4 +1,9 @@
-"""Clients of the node's own interfaces: its HTTP API and its telemetry."""
+"""Owns the sources that read the node beside this sidecar: its HTTP API and its telemetry.
+
+``sidecar.py`` starts :class:`NodeSources`, which passes the evidence of these sources to the cluster state.
+Its properties tell the health checks and ``doctor`` what the sources know about themselves, such as a missing
+permission.
+"""
 
 from __future__ import annotations
 
@@ -53,19 +58,23 @@ from raft_exporter.sources.tls import tls_context
 _log = logging.getLogger(__name__)
 
 _OBSERVER_SECONDS: Final = 2.0
-"""Time for the observer of a Go service to connect: it tries twice per second."""
+"""Seconds to wait for the observer of a Go service before searching for a server.
+
+The observer tries to connect twice per second.
+"""
 _FIND_SECONDS: Final = 5.0
-"""Time between two searches for a server on this host."""
+"""Seconds between two searches for a server on this host."""
 _RARE_FIND_SECONDS: Final = 30.0
-"""Time between two searches if the members are configured. Such a node may have no API."""
+"""Seconds between two searches if the members are configured, because such a node may have no API at all."""
 _FLUSH_SECONDS: Final = 0.1
-"""Time between two evaluations of the received telemetry."""
+"""Seconds between two conversions of the received telemetry to evidence."""
 
 
 class NodeSources:
-    """Starts and stops the clients.
+    """Starts and stops the API client and the telemetry receivers, and passes their evidence to ``take``.
 
-    Only one source reports the state of the node: the observer, else the API, else telemetry.
+    Sources can briefly contradict each other, so only one reports the state of the node: the observer, else
+    the API, else the telemetry.
     """
 
     def __init__(
@@ -88,10 +97,10 @@ class NodeSources:
         self._take = take
         self._now = now
         self._sessions: dict[str, aiohttp.ClientSession] = {}
-        """The open sessions, by the path of their Unix socket. It is empty for TCP."""
+        """The open HTTP sessions, by the path of their Unix socket. The session for TCP has an empty path."""
         self._api: NodeSource | None = None
         self.write_probe: WriteProbe | None = None
-        """None if it is off."""
+        """The write probe, or None if it is off."""
         self._prometheus: PrometheusTelemetry | None = None
         self._clients = Tasks()
         self._clients_use: object = None
@@ -146,7 +155,7 @@ class NodeSources:
 
     @property
     def system(self) -> str | None:
-        """The name of the described program, or else :attr:`kind`."""
+        """The name of the program from ``config/programs.yml`` that the node runs, or else :attr:`kind`."""
         return None if self._api is None else self._api.system
 
     @property
@@ -161,7 +170,7 @@ class NodeSources:
 
     @property
     def profile(self) -> Profile:
-        """The words for the system of the node."""
+        """The wording for the node's system, for the texts of alerts."""
         name, version, auto_unseal = Product() if self._api is None else self._api.product
         return profile_of(name or self.system, version, auto_unseal=auto_unseal, in_pod=self._is_in_pod)
 
@@ -177,7 +186,10 @@ class NodeSources:
 
     @property
     def readings(self) -> Mapping[str, str]:
-        """What each configured field has read, while the API answers."""
+        """For a JSON or gauge endpoint: the value that each configured field had.
+
+        Empty while the API is down.
+        """
         return self._adapter.readings if self._adapter is not None and self._up(API) else {}
 
     @property
@@ -187,7 +199,8 @@ class NodeSources:
         if self._api is not None and self._api.keeper.hint:
             hints["login"] = self._api.keeper.hint
             if self._api.keeper.login is None:
-                return hints  # the others would ask for a token file
+                # Without a login, the other hints would wrongly ask for a token file.
+                return hints
         for client in (self._adapter, self._prometheus):
             hints |= {} if client is None else client.hints
         metrics = class_of(self.kind).metrics_path
@@ -197,9 +210,9 @@ class NodeSources:
 
     @property
     def refused_token(self) -> str:
-        """A sentence if the system refuses the login, or the token as invalid or expired, else empty.
+        """A sentence that says that the server rejects the login or the token. Empty if it does not.
 
-        A token without a permission is not refused. Its hint names the permission.
+        Only an invalid or expired token counts. If a valid token lacks a permission, :attr:`hints` names it.
         """
         if self._api is not None and self._api.keeper.refusal:
             return f"The login of the sidecar fails: {self._api.keeper.refusal.rstrip('.')}."
@@ -207,7 +220,7 @@ class NodeSources:
 
     @property
     def token_ends_in(self) -> float | None:
-        """Seconds until the token ends, if that is soon and it can't be renewed. Otherwise None."""
+        """Seconds until the token expires, if that is soon and it can't be renewed. Otherwise None."""
         return None if self._api is None else self._api.keeper.ends_in
 
     @property
@@ -217,7 +230,7 @@ class NodeSources:
 
     @property
     def sign(self) -> Sign | None:
-        """What the node's API shows about a fault of the server."""
+        """The sign of a fault that the node's API shows, such as an expired certificate."""
         return None if self._api is None else self._api.sign
 
     @property
@@ -243,7 +256,11 @@ class NodeSources:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How to meet a need, by its name, if the usual advice does not fit the system or the situation."""
+        """How to give a health check the data that it needs, where the usual advice does not fit.
+
+        The keys are the names of the needs in ``health/checks/needs.py``. The advice depends on the system,
+        and on whether its API answers and accepts the token.
+        """
         if self._api is None:
             return {}
         if not self._up(API) and not self._up(OBSERVER):
@@ -261,7 +278,7 @@ class NodeSources:
 
     @property
     def failure(self) -> str:
-        """The kind of that error, such as ``sealed``, or an empty text."""
+        """The kind of :attr:`error`, such as ``sealed``, or an empty text."""
         return "" if self._api is None else self._api.failure
 
     @property
@@ -300,7 +317,7 @@ class NodeSources:
         self._finder.hint = ""
 
     def _is_observed(self, config: Config) -> bool:
-        """Return whether an observer has reported the id of a node whose system is not named."""
+        """Return whether a source has reported the node's id, and no system is configured to search for."""
         return self._state.node.introduced and config.node.api.kind is None
 
     def _start_clients(self, config: Config) -> None:
@@ -366,7 +383,8 @@ class NodeSources:
         if self._up(OBSERVER):
             return
         if isinstance(evidence, TelemetryHeard) and self._telemetry.heard_at > NEVER:
-            return  # it does not contain the heartbeats, so it must not make the others seem silent
+            # The API's metrics lack the heartbeats. As telemetry, they would make the members look silent.
+            return
         if isinstance(evidence, NodeStatus) and evidence.role is Role.UNKNOWN:
             # Some APIs do not report the role. Telemetry may show it.
             evidence = replace(evidence, role=self._telemetry.role(self._now()))
@@ -378,7 +396,7 @@ class NodeSources:
             self._take(evidence)
 
     def _known_system(self) -> str | None:
-        """A program that the user has described can be any system."""
+        """Return the node's system if it is a built-in one. A user's own description can be any system."""
         return self.system if self.system in SYSTEMS or self.system in PROGRAMS else None
 
     def _up(self, source: str) -> bool:
@@ -386,7 +404,11 @@ class NodeSources:
 
 
 def _needs_search(config: Config) -> bool:
-    """Return whether the API has no URL. A configured observer means a Go service without a usual port."""
+    """Return whether the sidecar must search this host for the node's API, because no URL is configured.
+
+    If an observer socket is configured and no system is named, the node is a Go service, which has no usual
+    port.
+    """
     api = config.node.api
     return api.url is None and (api.kind in SYSTEMS or (api.kind is None and not config.observer.listen))
 

@@ -1,4 +1,7 @@
-"""Parser for ``raft.Raft.Stats()``, the statistics of hashicorp/raft in text form."""
+"""Parser for ``raft.Raft.Stats()``, the statistics of hashicorp/raft in text form.
+
+The observer and the APIs of Consul, Nomad and rqlite all deliver these statistics.
+"""
 
 from __future__ import annotations
 
@@ -26,15 +29,15 @@ _PART: Final = r"([0-9]+(?:\.[0-9]+)?)(ns|us|µs|ms|s|m|h)"
 _GO_DURATION: Final = re.compile(_PART)
 _GO_UNITS: Final = {"ns": 1e-9, "us": 1e-6, "µs": 1e-6, "ms": 1e-3, "s": 1.0, "m": 60.0, "h": 3600.0}
 _NO_CONTACT: Final = {"never", "0"}
-"""There was no contact yet, or the node is the leader."""
+"""The values of ``last_contact`` that are not a time: there was no contact yet, or the node leads."""
 _SERVER: Final = re.compile(r"\{Suffrage:([A-Za-z]+) ID:(\S{1,256}) Address:(\S{0,256})\}(?: |$)")
 
 _TEXT: Final = r"\A[^\x00-\x1f\x7f-\x9f\u2028\u2029\ud800-\udfff]*\Z"
-"""A text without control characters. Ids and addresses appear in logs, terminals and metrics."""
+"""The pattern of a text without control characters. Ids and addresses appear in logs and terminals."""
 
 Id: TypeAlias = Annotated[str, Meta(min_length=1, max_length=256, pattern=_TEXT)]
 RaftAddress: TypeAlias = Annotated[str, Meta(max_length=256, pattern=_TEXT)]
-"""A Raft address. It replaces an unknown id, so it has the same maximum length."""
+"""A Raft address. It stands in for an unknown id, so it has the same maximum length as an id."""
 GoDuration: TypeAlias = Annotated[str, Meta(max_length=40, pattern=rf"\A(?:{_PART})+\Z")]
 Count: TypeAlias = Annotated[int, Meta(ge=0, le=2**63 - 1)] | Annotated[str, Meta(pattern=r"\A[0-9]{1,19}\Z")]
 """A number or its digits. ``Stats()`` returns strings, but some services convert them to numbers."""
@@ -125,9 +128,9 @@ def number(count: Count | None) -> int | None:
 
 
 def is_configuration(servers: list[Server]) -> bool:
-    """Return whether a configuration can have these servers.
+    """Return whether these servers are a valid Raft configuration.
 
-    There are not too many, each id occurs once, and no id or address has control characters.
+    There must not be too many, each id must occur once, and no id or address may have control characters.
     """
     return (
         len(servers) <= MAX_SERVERS

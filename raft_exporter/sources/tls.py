@@ -1,4 +1,4 @@
-"""TLS contexts, and TLS on an existing connection."""
+"""TLS for all sources: client contexts, the meaning of certificate errors, and TLS on an open connection."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _SIGNS: Final = {
     62: Sign.CERTIFICATE_LACKS_NAME,  # HOSTNAME_MISMATCH
     64: Sign.CERTIFICATE_LACKS_NAME,  # IP_ADDRESS_MISMATCH
 }
-"""The meaning of OpenSSL's X509_V_ERR codes."""
+"""The sign that each of OpenSSL's X509_V_ERR codes shows about the server's certificate."""
 
 
 def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContext:
@@ -68,21 +68,25 @@ def certificate_of(connection: ssl.SSLObject) -> Certificate | None:
 
 
 def sign_of(error: BaseException | None) -> Sign | None:
-    """Return what the error of a connection, or the error behind it, shows about the server's certificate."""
+    """Return what a connection's error, or an error that caused it, shows about the server's certificate."""
     if error is None:
         return None
     return _SIGNS.get(getattr(error, "verify_code", 0)) or sign_of(error.__cause__)
 
 
 def _no_passphrase() -> str:
-    """Replace OpenSSL's question on the terminal."""
+    """Reject an encrypted key.
+
+    Without this callback, OpenSSL would ask for the passphrase on the terminal.
+    """
     raise OSError(None, "expected a key without a passphrase")
 
 
 class TlsLayer:
-    """Encrypts and decrypts the data of a connection that the caller owns.
+    """Encrypts and decrypts the data of a connection whose socket the caller owns.
 
-    So a handshake has no timeout of its own, and the caller can always read the state of the socket.
+    Unlike with asyncio's own TLS, the handshake has no timeout, and the caller can always read the state of
+    the socket. The probes need both to tell a frozen process from a dead host.
     """
 
     def __init__(self, context: ssl.SSLContext, server_name: str | None) -> None:
@@ -128,7 +132,7 @@ class TlsLayer:
             raise TlsError(_reason(error)) from error
 
     def end(self) -> None:
-        """End TLS."""
+        """Prepare the message that closes TLS. :meth:`outgoing` then returns it."""
         if self.established:
             with contextlib.suppress(ssl.SSLError):
                 self._tls.unwrap()

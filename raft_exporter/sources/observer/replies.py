@@ -29,7 +29,7 @@ class ViewMember(Struct, frozen=True):
 
 
 class View(Struct, frozen=True, tag="view"):
-    """The message ``view``."""
+    """The message ``view``: the leader, the members' states and the effect, for the service to read."""
 
     leader_id: str
     members: tuple[ViewMember, ...]
@@ -38,13 +38,16 @@ class View(Struct, frozen=True, tag="view"):
 
     @property
     def content(self) -> object:
-        """Everything except the times."""
+        """The parts of the view whose change is sent at once.
+
+        The ages are left out, since they always change.
+        """
         members = [(each.id, each.state, each.reason, each.overridden) for each in self.members]
         return self.leader_id, self.effect, members
 
 
 class Refusal(Struct, frozen=True, tag="refused"):
-    """The message ``refused``."""
+    """The message ``refused``, which tells an observer that another node already uses this sidecar."""
 
     reason: str
     age_ms: int = 0

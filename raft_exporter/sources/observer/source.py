@@ -31,13 +31,16 @@ _log = logging.getLogger(__name__)
 
 SOURCE: Final = "observer"
 _READ: Final = 65_536
-"""Bytes that are read before the event loop does other work."""
+"""The most bytes that are read at once, before the event loop does other work."""
 _SENDING: Final = 5.0
-"""Seconds after its last line for which a node keeps the socket. It sends one each second."""
+"""Seconds after its last line for which a connected observer keeps out the observers of other nodes.
+
+A working observer sends a line at least once per second.
+"""
 _VIEW_INTERVAL: Final = 0.9
 """Seconds after which an unchanged view is sent again."""
 _MAX_NEW: Final = 8
-"""The number of connections that can wait without a hello. One more closes the oldest."""
+"""How many connections may be open without having sent ``hello``. One more closes the oldest."""
 _REMEDY: Final = (
     "give each node its own sidecar and socket, with Config.Socket and --observer (observer/README.md)"
 )
@@ -50,21 +53,22 @@ class _Connection:
 
     writer: asyncio.StreamWriter
     forgeable: bool
-    """Whether it uses TCP: any local user could send this evidence, and read the views."""
+    """Whether the connection uses TCP, so that any local user could send its evidence and read the views."""
     hello: stream.Introduction | None = None
     heard_at: float = NEVER
     groups: int | None = None
-    """The number of Raft groups in its process. Observers up to version 0.4.0 do not send it."""
+    """The number of Raft groups in the observer's process. Observers up to version 0.4.0 do not send it."""
     has_main_loop: bool = False
-    """Whether it has sent a sign of the main loop."""
+    """Whether the observer has ever sent a sign of the main loop on this connection."""
     view: object = None
     view_at: float = NEVER
 
 
 class ObserverSource:
-    """Listens for the observer of one node. While it sends, the observers of other nodes are refused.
+    """Listens for the observer of one node, and passes its evidence to ``take``.
 
-    Invalid lines are counted by reason and skipped. No input ends the source.
+    While that observer keeps sending, the observers of other nodes are refused. Invalid lines are counted by
+    reason and skipped, so no input can stop this source.
     """
 
     def __init__(
@@ -114,9 +118,11 @@ class ObserverSource:
             await server.wait_closed()
 
     def send_view(self, state: ClusterState, effect: Effect, *, is_public: bool) -> None:
-        """Send the view if it has changed or is due, and the observer has asked for views and reads them.
+        """Send the view of the members to the observer, if the view has changed or is due again.
 
-        ``is_public``: the API shows the members without a password or a certificate.
+        Nothing is sent unless the observer has asked for views, and has read the previous one. Any local user
+        can connect over TCP. So such a connection gets views only if ``is_public``: the sidecar's API shows
+        the members without a password or a certificate too.
         """
         connection, now = self._current, self._now()
         if connection is None or not (connection.hello and connection.hello.views):
@@ -136,7 +142,7 @@ class ObserverSource:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How the service of the connected observer can meet a need, by its name."""
+        """How the connected service can give a health check the data that it needs, by the need's name."""
         if self._current is None:
             return {}
         if (self._current.groups or 1) > 1:
@@ -232,7 +238,8 @@ class ObserverSource:
             self._new.remove(connection)
             self._current = connection
             self._logged.clear()
-            self._refused_at = NEVER  # it may be the node that was refused
+            # The refused node may be this one, so stop reporting the refusal.
+            self._refused_at = NEVER
             event(_log, logging.INFO, "observer connected", node=identity.id, address=identity.address)
         connection.hello, connection.groups = hello, hello.groups
         self._take(identity)
@@ -241,7 +248,10 @@ class ObserverSource:
     def _refuse_another_node(
         self, hello: stream.Introduction, new: _Connection, current: _Connection
     ) -> None:
-        """Raise StreamError if a different node still sends. Two services or groups can have the same id."""
+        """Raise StreamError if ``hello`` is from a different node, and the ``current`` one still sends.
+
+        The addresses are compared too, because two services or Raft groups can use the same id.
+        """
         own = current.hello
         if own is None or self._now() - current.heard_at >= _SENDING:
             return

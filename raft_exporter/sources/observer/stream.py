@@ -175,15 +175,19 @@ def status(message: Stats) -> NodeStatus:
         found,
         installing_snapshot=message.installing_snapshot,
         age=message.age_ms / 1000,
-        heartbeats=(message.groups or 1) == 1,  # the sink drops those that can be another group's
-        # Raft counts an entry as applied when the call begins.
+        # With several Raft groups, the observer's sink drops the heartbeats that could be another group's.
+        heartbeats=(message.groups or 1) == 1,
+        # Raft counts an entry as applied as soon as the FSM call begins. An open call is still pending here.
         fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
         applying_for=message.applying_ms / 1000,
     )
 
 
 def main_loop(message: Stats) -> MainLoopWorked | None:
-    """Return the last sign of the main loop. Observers up to version 0.4.0 send only the timer."""
+    """Return the last sign of the main loop in a ``stats`` message, or None.
+
+    Observers up to version 0.4.0 send only the timer of the main thread, which can belong to any Raft group.
+    """
     age = message.age_ms / 1000
     if message.main_loop_age_ms is not None:
         return MainLoopWorked(age=age + message.main_loop_age_ms / 1000)
@@ -231,7 +235,7 @@ def heartbeats(message: Heartbeats) -> Sequence[HeartbeatsAnswered]:
 
 
 def observation(message: Observation) -> tuple[ObservationKind | None, Evidence | None]:
-    """Return the kind of an observation and its evidence. Each can be None: not all kinds are evidence."""
+    """Return an observation's kind (None if unknown) and its evidence (None if it is no evidence)."""
     kind = _KINDS.get(message.kind)
     age = message.age_ms / 1000
     match kind:

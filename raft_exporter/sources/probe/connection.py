@@ -1,4 +1,8 @@
-"""A TCP connection to a member, with at most one unanswered request."""
+"""A TCP connection to a member, with at most one unanswered request.
+
+The connection also shows whether the member's host is up while its process does not answer: the host's kernel
+still acknowledges the TCP keepalives. That separates a stalled member from an offline one.
+"""
 
 from __future__ import annotations
 
@@ -24,6 +28,7 @@ _TICK: Final = 0.01
 _LAST_ACK_RECV: Final = struct.Struct("@8x48xI")
 """The field tcpi_last_ack_recv of the struct tcp_info in linux/tcp.h."""
 _PRECEDENCE: Final = (Outcome.REFUSED, Outcome.TIMEOUT, Outcome.LOCAL_ERROR)
+"""If all addresses of a host fail, the outcome that comes first here is reported."""
 _LOCAL_ERRORS: Final = frozenset(
     {
         errno.EACCES,
@@ -68,8 +73,9 @@ async def _connect(
     try:
         sock.setblocking(False)
         _set_keepalive(sock, dead_after)
-        # The last packet of the TCP handshake waits up to 0.2 s for the request. So the server never accepts
-        # a connection without one if this host fails in between. Vault would accept no other for 30 s.
+        # Hold the last packet of the TCP handshake for up to 0.2 s, and send it with the request. So the
+        # server never accepts a connection that has no request, even if this host fails in between. Vault
+        # would wait 30 s for that request, and accept no other connection meanwhile.
         sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, 1)
         await asyncio.get_running_loop().sock_connect(sock, address)
     except BaseException:
@@ -129,7 +135,10 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         self.closed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self.opened_at = asyncio.get_running_loop().time()
         self.ip = ""
-        """The IP address of the other side. It is empty if that has reset the connection at once."""
+        """The IP address of the other side.
+
+        It is empty if the other side has reset the connection at once.
+        """
         self._sock = sock
         self._reply: asyncio.Future[R] | None = None
         self._asked_at = 0.0
@@ -157,9 +166,10 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         return self._reply
 
     def knock(self) -> None:
-        """End the input of the other side without a request. A process that runs then closes the connection.
+        """Half-close the connection without sending a request, to test whether a process runs at the port.
 
-        :meth:`reply` raises WireError when it does. A frozen process leaves the connection open.
+        A running process then closes the connection, and :meth:`reply` raises WireError. A frozen process
+        leaves it open.
         """
         loop = asyncio.get_running_loop()
         self._reply, self._asked_at = loop.create_future(), loop.time()
@@ -169,13 +179,13 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
             self.end_input()
 
     def end_input(self) -> None:
-        """Show the other side that no more data follows. It can still answer the open request."""
+        """Half-close the connection. The other side can still answer the open request."""
         self._input_ended = True
         with suppress(OSError):  # the other side has closed it already
             self._transport.write_eof()
 
     def reset(self) -> None:
-        """End a new connection before its TCP handshake is complete. The other side never accepts it."""
+        """Abort a new connection before its TCP handshake is complete, so the server never accepts it."""
         with suppress(OSError):  # the other side has closed it already
             self._sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
         self._reply = asyncio.get_running_loop().create_future()

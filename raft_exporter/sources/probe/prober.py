@@ -1,4 +1,4 @@
-"""Probes one member again and again. The subclasses define the request.
+"""The loop that probes one member repeatedly. The subclasses define the request.
 
 These rules keep the probes harmless (docs/development/hashicorp-raft.md): each member has one connection with
 at most one unanswered request. While a request is unanswered, the prober sends nothing, and opens and closes
@@ -24,15 +24,15 @@ from raft_exporter.sources.tls import sign_of
 _log = logging.getLogger(__name__)
 
 _LOGGED_AFTER: Final = 3
-"""The number of successive new connections without an answer after which the reason is logged.
+"""How many new connections in a row must close without a valid answer before the reason is logged.
 
-Before that, the node may just be shutting down.
+With fewer, the node may just be shutting down.
 """
 _SILENT_PORT_INTERVAL: Final = 60.0
-"""The time in seconds between two requests to a port that never answered one.
+"""Seconds between two requests to a port that has never answered one.
 
-Such a port may need TLS, and logs each request. Between the requests, the prober only opens a connection and
-ends its input, to see whether a process closes it.
+Such a port may need TLS, and its server logs each invalid request. Between the requests, the prober only
+opens a connection and half-closes it, to see whether a process closes it (``Connection.knock``).
 """
 
 
@@ -148,9 +148,10 @@ class Prober(ABC, Generic[R]):
         connection.knock()
 
     def _keep_waiting(self, connection: Channel[R]) -> None:
-        """React to a request that has timed out. It stays open."""
+        """Handle a timeout of the request, which stays open. By default, do nothing."""
 
     def _is_silent_port(self) -> bool:
+        """Return whether the port would only reject a request, so that the prober should knock instead."""
         is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL
         return self.lacks_tls or (is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered)
 
@@ -197,9 +198,10 @@ class Prober(ABC, Generic[R]):
             self._connection = None
 
     async def _rest(self, began: float) -> None:
-        """Wait until the next probe, or until the member closes the connection.
+        """Wait until the next probe is due, or until the member closes the connection.
 
-        If the connection lasted less than ``timing.retry``, wait anyway: the member may close all of them.
+        A closed connection is worth a probe at once, unless it lasted less than ``timing.retry``. Otherwise,
+        a member that closes every connection would be probed without a pause.
         """
         due = self._schedule.due(began, self.clock.now(), self.timing)
         if self._connection is not None:

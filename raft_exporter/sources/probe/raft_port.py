@@ -14,7 +14,7 @@ from raft_exporter.sources.tls import TlsLayer, tls_context
 RAFT_PORTS: Final[tuple[ProbePort, ...]] = tuple(
     port for port in get_args(ProbePort) if port != "tcp" and not class_of(port).answers_only_members
 )
-"""The ports that answer a Raft request."""
+"""The values of ``probe.port`` whose port answers a Raft request from the sidecar."""
 
 USUAL_PORTS: Final = ", ".join(
     f"{adapter.raft_port} {system}" for system, adapter in SYSTEMS.items() if adapter.raft_port
@@ -23,7 +23,7 @@ USUAL_PORTS: Final = ", ".join(
 
 
 def usual_port(number: int) -> ProbePort:
-    """Return the system whose default Raft port has this number."""
+    """Return the system whose default Raft port has this number, or ``plain`` if there is none."""
     found = (system for system, adapter in SYSTEMS.items() if adapter.raft_port == number)
     return next(found, "plain")
 

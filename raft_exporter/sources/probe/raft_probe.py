@@ -1,4 +1,4 @@
-"""The native probe: sends a harmless Raft request to a member, again and again on one connection.
+"""The Raft probe: repeatedly sends a harmless Raft request to a member, which only its main loop can answer.
 
 The request is :data:`~raft_exporter.sources.probe.wire.PROBE`. ``prober.py`` has the rules that keep the
 probe harmless.
@@ -28,11 +28,18 @@ from raft_exporter.sources.tls import TlsLayer
 
 _MAX_ID: Final = 256
 _RENEWED_WITHIN: Final = 30.0
-"""Seconds after which a connection is replaced if the certificate expires soon: there may be a new one."""
+"""Seconds after which the prober reconnects while the member's certificate expires soon.
+
+Only a new connection shows that the certificate has been renewed.
+"""
 
 _FIRST_PAUSE: Final = 2.0
 _LONGEST_PAUSE: Final = 60.0
-"""Seconds between two probes of a node at term 0, which logs each one. In between, it gets pings."""
+"""The first and the longest pause, in seconds, between two probes of a node at term 0. Each pause doubles.
+
+Such a node logs each probe, and the probe interrupts its pre-vote. During the pauses, it gets ``PING``
+instead.
+"""
 
 _CLOSED_AFTER_HANDSHAKE: Final = WireError(
     "the port closed the connection after the TLS handshake. Consul and Nomad do this unless the certificate "
@@ -145,11 +152,11 @@ class RaftProber(Prober[Reply]):
         self._any_id = _is_address(peer, address)
         self._opened_at = 0.0
         self.only_touches = False
-        """With ``lacks_tls``, it checks only that the port is open, because the process logs each knock."""
+        """With ``lacks_tls``: only test that the port is open, because the server would log each knock."""
         self.may_be_shared = False
-        """Another protocol may use the port too, and wait for the rest of the request."""
+        """The port may also serve another protocol, such as HTTP, that waits for more of the probe."""
         self.is_ignored = False
-        """The main loop of the member works, but the open request has no answer."""
+        """Other evidence shows that the member's main loop works, although the open probe has no answer."""
 
     async def _open(self, timing: Timing) -> RaftConnection:
         self._opened_at = time.monotonic()
@@ -162,9 +169,14 @@ class RaftProber(Prober[Reply]):
             connection.knock()
 
     def _keep_waiting(self, connection: Channel[Reply]) -> None:
-        """End the input of a port that may be shared. Raft still answers, and any other server closes."""
+        """After a timeout, half-close the connection if the port may be shared and has never answered.
+
+        Raft still answers the open request. Most other servers close the connection, which shows that the
+        silence was not a hung main loop.
+        """
         if self.is_ignored:
-            self._ever_answered = False  # the member has a new transport
+            # The port no longer speaks Raft's protocol, so its earlier answers do not count.
+            self._ever_answered = False
         if self.may_be_shared and not self._ever_answered and isinstance(connection, Connection):
             connection.end_input()
 
@@ -205,7 +217,10 @@ class RaftProber(Prober[Reply]):
 
 
 class TcpProber(RaftProber):
-    """Probes a port with any protocol, without a request. A process that runs answers, or closes it."""
+    """Probes a port with any protocol, by half-closing each connection without a request.
+
+    A running process then answers or closes the connection, and a frozen one does neither.
+    """
 
     kind = ProbeKind.TCP
 

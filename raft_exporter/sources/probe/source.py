@@ -28,7 +28,10 @@ from raft_exporter.sources.probe.tls_probe import TlsProber
 _log = logging.getLogger(__name__)
 
 _SELF_REPORT_VALID: Final = 2.5
-"""How long a log from a member's own sidecar is recent, in T. Reading and fetching it take up to T each."""
+"""For how many T a log index from a member's own sidecar proves that the member's process runs.
+
+That sidecar takes up to T to read the index, and this one takes up to T more to fetch the report.
+"""
 
 _Protocols: TypeAlias = Mapping[ProbePort, PortProtocol]
 
@@ -107,7 +110,10 @@ class ProbeSource:
                 prober.is_ignored = prober.may_be_shared and member.ignores_probe(self._state.thresholds)
 
     def stop(self) -> set[asyncio.Task[None]]:
-        """Stop all probers. Return their tasks: they end when no answer is left unread at a node."""
+        """Stop all probers, and return their tasks.
+
+        Each task first waits briefly for its outstanding answer.
+        """
         return self._probers.stop()
 
     @property
@@ -137,7 +143,10 @@ class ProbeSource:
         return self._config.probe.port or system or "plain"
 
     def _take_result(self, result: ProbeResult) -> None:
-        """Pass a result on. That of this node has its id, which applies unless another source reports one."""
+        """Pass a probe's result on, and learn this node's id from the answer of its own Raft port.
+
+        That id is used only if no other source reports one.
+        """
         node, address = self._state.node, self._config.node.raft
         is_own = result.peer == (node.id or node.address)
         if is_own and address is not None and not node.introduced and self._kind() not in SYSTEMS:
@@ -157,7 +166,8 @@ class ProbeSource:
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit
         if probe.interval is None and self._state.is_large:
-            return Timing.of(unit, unit, probe.timeout or unit / 2)  # each sidecar probes all members
+            # Probe half as often, because the cost grows with the square of the cluster's size.
+            return Timing.of(unit, unit, probe.timeout or unit / 2)
         return Timing.of(unit, probe.interval, probe.timeout)
 
     def _address_of(self, peer: str) -> tuple[str, int] | None:

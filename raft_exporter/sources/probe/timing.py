@@ -1,4 +1,4 @@
-"""When to probe a member."""
+"""When to probe a member: at a regular interval, and sooner after a refusal or after the member's return."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_turn
 
 _GONE_FOR: Final = 4
-"""After so many intervals (2 T), a failed member that answers again counts as returned."""
+"""For how many intervals (2 T by default) probes must fail for the next answer to count as a return."""
 _RETURN_TAKES: Final = 8
-"""For so many intervals (4 T), it is then probed more often."""
+"""For how many intervals (4 T by default) a member is probed more often after its return."""
 _SLOW_CONNECTS: Final = 4
-"""After so many slow attempts to connect, the link may be slow. Fewer can be lost packets."""
+"""How many slow connection attempts in a row show a slow link. Fewer can be caused by lost packets."""
 _SLOWEST_LINK: Final = 1.0
-"""Seconds for a round trip."""
+"""The longest timeout, in seconds, to which a connection attempt is extended on a slow link."""
 
 
 class Timing(Struct, frozen=True):
@@ -26,11 +26,12 @@ class Timing(Struct, frozen=True):
     interval: float
     """The time from the start of one probe to the start of the next."""
     timeout: float
-    """An unanswered probe counts as failed after this time, and again after each further one."""
+    """An unanswered probe is reported as a timeout after this time, and again each time that it passes."""
     retry: float
-    """The time until the next probe after a refusal, and after the member came back.
+    """The shorter interval that applies after a refusal, and after the member's return.
 
-    It is short, so that three refusals soon confirm a failure. They must last T/2, so it is longer than T/4.
+    A closed port is confirmed by refusals that span T/2. This interval is just over T/4, so the third refusal
+    confirms it.
     """
 
     @classmethod
@@ -78,7 +79,10 @@ class Schedule:
         self._slow_connects = self._slow_connects + 1 if seconds > timing.timeout / 2 else 0
 
     def for_connect(self, timing: Timing) -> Timing:
-        """Return the timing of the next attempt to connect. A slow link must not look like a firewall."""
+        """Return the timing for the next connection attempt, with a doubled timeout if the link is slow.
+
+        Otherwise, every attempt on a slow link would time out, and the link would look like a firewall.
+        """
         if self._slow_connects < _SLOW_CONNECTS or timing.timeout >= _SLOWEST_LINK:
             return timing
         return replace(timing, timeout=min(2 * timing.timeout, _SLOWEST_LINK))

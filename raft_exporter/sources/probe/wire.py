@@ -17,14 +17,18 @@ from msgspec import Struct
 from raft_exporter.runtime.errors import GrpcError, WireError
 
 PROBE: Final = b"\x00\x82\xafProtocolVersion\x03\xacPrevLogEntry\xcf\x7f\xff\xff\xff\xff\xff\xff\xff"
-"""An AppendEntries request without a term, which counts as 0, after an entry that no log has.
+"""The probe: an AppendEntries request with term 0, and with a previous entry that no log has.
 
-A node with a higher term rejects it for its term, before any side effect. A node at term 0 rejects it for the
-entry, so it is no contact with a leader. A higher term would depose a leader: this module can't send one.
+A node with a higher term rejects the request because of the term, before any side effect. A node at term 0
+rejects it because of the entry, and so does not mistake it for contact with a leader. A request with a higher
+term would depose the leader. The probe is a constant, so that this can't happen.
 """
 
 PING: Final = b"\x00\x81\xafProtocolVersion\x7f"
-"""A request in a protocol version that does not exist. The main loop answers only with an error."""
+"""A request in a protocol version that does not exist, for a node at term 0, which ``PROBE`` would disturb.
+
+The main loop rejects it without any effect. The answer is only an error, without id, term or log index.
+"""
 
 MAX_ANSWER: Final = 4096
 """The maximum size of an answer in bytes. A real one has 86, plus the lengths of its id and address."""

@@ -1,4 +1,7 @@
-"""The addresses of the other sidecars. They come only from the configuration."""
+"""The URL of each member's sidecar: a configured one, or else ``reports.url`` with the member's Raft host.
+
+Reports never set a sidecar's address. Otherwise, a forged report could send credentials to any host.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,9 @@
-"""Answers many requests with one report.
+"""Answers several requests for this sidecar's report with one report.
 
-In a large cluster, all sidecars ask those of the voters. A report for each request would cost the square of
-the members. A cached report would make its contacts look fresher than they are, because the receiver counts
-their ages from the start of its request. So requests wait, and share a report that is newer than all of them.
+In a large cluster, all sidecars ask the voters' sidecars. Creating a report for each request would cost CPU
+time in proportion to the square of the cluster's size. A cached report is no solution: the receiver counts
+its ages from the start of the request, so old contacts would look fresh. Instead, requests wait briefly, and
+share a report that is newer than all of them.
 """
 
 from __future__ import annotations

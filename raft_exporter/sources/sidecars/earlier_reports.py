@@ -1,6 +1,6 @@
-"""Converts the reports of earlier releases, and adds to ours what only those releases read.
+"""Converts the reports of earlier releases, and adds to this sidecar's report what only those releases read.
 
-So ``health`` reads and writes all reports in the same way.
+So ``health`` needs no code for older versions.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
         sent,
         signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
-        # After a restart, version 0.3.0 keeps an old problem pending for a minute.
+        # After a restart, version 0.3.0 keeps an old problem pending for a minute. That must not resolve it.
         cant_tell=tuple(sorted({check for check, _ in sent.confirming})),
         cant_tell_members=tuple(
             voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part
@@ -45,7 +45,11 @@ def with_earlier_signs(assessment: Assessment, report: Report, node: Node | None
 
 
 def _voters(report: Report) -> Iterator[ReportedVoter]:
-    """Yield the members that a check calls lost, and those that answer. Their logs are unknown."""
+    """Yield the standings that follow from a report without an assessment.
+
+    A member with a firing check about its failure is lost. A member that answers takes part, but its standing
+    is unknown, because the report does not show its log.
+    """
     lost = {peer for check, peer in report.checks if check in _LOST}
     yield from (ReportedVoter(peer, Standing.LOST, Absence.FAILED) for peer in sorted(lost))
     recent = Thresholds.of(report.heartbeat_timeout).suspect_after

@@ -1,4 +1,7 @@
-"""When to fetch the report of another sidecar, and which evidence each result is."""
+"""The loop that fetches the report of one other sidecar, and turns each result into evidence.
+
+``fetcher.py`` adds the HTTP request. The simulation in ``bench`` runs the same loop without a network.
+"""
 
 from __future__ import annotations
 
@@ -47,9 +50,10 @@ class FetchTiming(Struct, frozen=True):
         )
 
     def report_gap(self, *, calm: bool) -> float:
-        """Return how long a request may wait for its report: T/5, or T/10 between the rare ``calm`` requests.
+        """Return the seconds for which this sidecar may delay its answer, to share one report among requests.
 
-        The report that the other sidecar has must stay valid meanwhile.
+        The other sidecar's previous report must stay valid meanwhile. So the limit is T/5, and only T/10 if
+        the cluster is ``calm``, because the requests are then further apart.
         """
         return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
 
@@ -63,7 +67,7 @@ class FetchLoop(ABC):
         self.peer = peer
         self.timing = timing
         self.calm = False
-        """Whether all members are online. Then a third of the reports is enough."""
+        """Whether all members are online. The loop then fetches only every third report."""
         self._take = take
         self._failures = 0
 
@@ -99,7 +103,11 @@ class FetchLoop(ABC):
         self._take(replace(result, sealed=node.is_sealed, not_joined=node.not_joined))
 
     async def _rest(self, began: float) -> None:
-        """Wait until the next request. The last one began at ``began``. After a failure, do not wait long."""
+        """Wait until the next request is due. The last one began at ``began``.
+
+        Requests are usually aligned with those of the other tasks. After a failure they are not, since that
+        could delay the retry.
+        """
         now, interval = self.clock.now(), self.timing.interval
         urgent = self._failures and not self.calm
         due = max(began + interval, now + interval / 5) if urgent else next_turn(now, interval)

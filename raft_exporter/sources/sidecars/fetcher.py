@@ -1,9 +1,12 @@
-"""Fetches the reports of the other sidecars.
+"""Fetches the report of one other sidecar over HTTP.
 
-A report proves that the host of a member is up, but not that its Raft process is. So does an invalid
-response, unless a secret or TLS authenticates the sidecars: then another host with the address of a dead
-member could make it look alive. A refused connection proves the host in any case. An attacker can use that
-only to make a dead member look like a stalled process, which also becomes offline.
+Each request is also evidence about the member's host, though not about its Raft process:
+
+- A valid report proves that the host is up.
+- So does an invalid response, unless a secret or TLS authenticates the sidecars. It may then come from a
+  different host that has taken over a dead member's address.
+- A refused connection always proves that the host is up. An attacker can use that only to make a dead member
+  look like a stalled process, which becomes offline too.
 """
 
 from __future__ import annotations
@@ -39,19 +42,21 @@ _log = logging.getLogger(__name__)
 PATH: Final = "/api/v1/report"
 
 _LOGGED_AFTER: Final = 3
-"""The number of successive failures after which a message is logged."""
+"""How many requests in a row must fail before the sidecar logs a warning."""
 _HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _JSON: Final = "application/json"
 _STATUSES: Final = {401: "unauthorized", 429: "too_many_requests", 503: "no_node"}
 
 
 class Callbacks(Struct, frozen=True):
-    """The callbacks of a fetcher.
+    """The functions through which a fetcher delivers its results, and gets what it needs for a request.
 
-    ``evidence`` takes probe results and reports, ``message`` the whole message with its overrides,
-    ``rejected`` one of ``refusals.REJECTIONS``, and ``clock`` the number of seconds by which the clock of the
-    other sidecar is ahead. ``token`` returns the operators' token, which authenticates overrides.
-    ``introduction`` returns the header for a sidecar that does not know its node.
+    - ``evidence`` takes probe results and reports.
+    - ``message`` takes the whole decoded message, with its overrides.
+    - ``rejected`` takes one of ``refusals.REJECTIONS``.
+    - ``clock`` takes the number of seconds by which the other sidecar's clock is ahead.
+    - ``token`` returns the operators' token, which authenticates overrides.
+    - ``introduction`` returns the ``Raft-Member`` header for a sidecar that does not know its node.
     """
 
     evidence: Callable[[ProbeResult | Report | OtherReport], None]
@@ -87,16 +92,22 @@ class ReportFetcher(FetchLoop):
         self._trust = trust
         self._authenticates = trust.authenticates(place.url)
         self._names_member = False
-        """Whether requests have the id of the member. The version of the other sidecar decides this."""
+        """Whether the signed request includes the member's id. It flips after each response with status 401.
+
+        Some versions of the other sidecar require the id, and others reject it.
+        """
         self._lacks_id = False
-        """Whether the other sidecar has last answered that it does not know its node."""
+        """Whether the other sidecar's last answer was that it does not know its node's id."""
         self.hint = ""
         """How to fix the last failure. Empty without a failure, or if that is unknown."""
         self._wall = wall
         self._is_host_known = False
-        """Whether a valid report came from this URL. If so, it is on the host of the member."""
+        """Whether a valid report has come from this URL.
+
+        The URL then counts as being on the member's host.
+        """
         self._logged_up: bool | None = None
-        """Whether the last log message was that reports arrive."""
+        """Whether the last log message said that reports arrive. None before the first message."""
 
     async def _poll(self) -> None:
         loop = asyncio.get_running_loop()
@@ -170,6 +181,10 @@ class ReportFetcher(FetchLoop):
         return _HEADERS | {name: value for name, value in optional.items() if value}
 
     def _question(self) -> OutgoingRequest | None:
+        """Return the signed request, or None without a secret.
+
+        The operators' token replaces a missing secret.
+        """
         token = self._callbacks.token()
         known: Secrets = () if token is None else (token,)
         if self._trust.secrets is not None:
@@ -224,7 +239,10 @@ class ReportFetcher(FetchLoop):
 
 
 async def _unnamed_node(response: aiohttp.ClientResponse, question: OutgoingRequest | None) -> UnnamedNode:
-    """Return what a sidecar without a report says about its node. It must answer the ``question``."""
+    """Return what a sidecar without a report says about its node, in its response with status 503.
+
+    If there is a signed request (``question``), a response without a valid proof for it is ignored.
+    """
     body = await read_body(response, MAX_BODY) or b""
     proof = response.headers.get(HEADER, "")
     is_trusted = question is None or question.is_answered_by(proof, response.status, body)

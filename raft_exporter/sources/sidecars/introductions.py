@@ -1,4 +1,9 @@
-"""The header that tells a sidecar without a report which member it is asked about."""
+"""The ``Raft-Member`` header, which tells a sidecar that does not know its node's id which member it is.
+
+For example, the sealed server of a new pod does not report its id. The other sidecars know which member
+belongs at that address, and send this header with their requests. The receiver uses it only to label and mute
+its own alerts.
+"""
 
 from __future__ import annotations
 
@@ -19,12 +24,15 @@ from raft_exporter.runtime.this_host import is_this_host
 HEADER: Final = "Raft-Member"
 
 _VALID: Final = 15.0
-"""Seconds for which the state in a header applies, and in which a header about another member is ignored."""
+"""Seconds for which a header's ``down`` and ``muted`` apply, and headers about other members are ignored."""
 _MAX_TEXT: Final = 256
 
 
 def header_for(state: ClusterState, peer: str, now: float) -> str:
-    """Return the header about a member. It is empty for a removed one, whose host may have another server."""
+    """Return the header for a request to the sidecar of ``peer``.
+
+    It is empty for a removed member, because a different server may run on its host by now.
+    """
     member = state.members.get(peer)
     if member is None or member.removed:
         return ""
@@ -36,14 +44,20 @@ def header_for(state: ClusterState, peer: str, now: float) -> str:
 
 
 class Introductions:
-    """The last header that fits this host. ``is_here`` returns whether a host name or IP address does."""
+    """Keeps the last received header that is about this host.
+
+    ``is_here`` returns whether a host name or an IP address belongs to this host.
+    """
 
     def __init__(self, is_here: Callable[[str], bool] = is_this_host) -> None:
         self._is_here = is_here
         self._last, self._at = PresumedMember(), NEVER
 
     def take(self, header: str, now: float) -> None:
-        """Use a header, unless it is invalid or about another host. A new pod can get a known IP address."""
+        """Use a header, unless it is invalid or names another host.
+
+        That happens if a new pod gets the IP address that another member had.
+        """
         fields = dict(parse_qsl(header))
         peer, name, address = texts = [fields.get(key, "") for key in ("id", "name", "address")]
         is_free = peer == self._last.id or now - self._at >= _VALID
@@ -52,5 +66,9 @@ class Introductions:
             self._last, self._at = PresumedMember(peer, name, *flags), now
 
     def current(self, now: float) -> PresumedMember:
-        """Return the member. Its id stays when the others stop to ask, so that an alert keeps its labels."""
+        """Return the member that the other sidecars expect on this host.
+
+        When the headers stop, ``is_down`` and ``is_muted`` expire. The id stays, so that an alert keeps its
+        labels.
+        """
         return self._last if now - self._at < _VALID else replace(self._last, is_down=False, is_muted=False)

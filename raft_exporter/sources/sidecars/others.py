@@ -1,4 +1,4 @@
-"""Exchanges reports with the other sidecars."""
+"""Exchanges reports with the other sidecars: runs the fetchers, and encodes this sidecar's own report."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class TakeOverrides(Protocol):
     """Receives the overrides of another sidecar."""
 
     def __call__(self, entries: Iterable[Override], *, fresh: bool) -> None:
-        """Merge them. If they are not ``fresh``, they can be a copy of old ones."""
+        """Merge the overrides. If they are not ``fresh``, they may be a replayed copy of old ones."""
 
 
 class OtherSidecars:
@@ -76,7 +76,10 @@ class OtherSidecars:
         self._fetchers = PerMember(self._fetcher)
         self._updated_at = state.started_at
         self.report_gap = 0.0
-        """The least seconds between two own reports."""
+        """The minimum seconds between two reports that this sidecar creates.
+
+        0 unless the cluster is large.
+        """
         self.clocks: dict[str, float] = {}
         """The seconds by which the clock of each member's sidecar is ahead of the clock of this one."""
         for reason in REASONS:
@@ -147,9 +150,9 @@ class OtherSidecars:
     def _places(self) -> dict[str, SidecarPlace]:
         members = {peer: member.server.address for peer, member in self._state.members.items()}
         node = self._state.node
-        if (
-            node.id in members and node.left_address
-        ):  # otherwise, Prometheus would lose the only sidecar that knows
+        # Service discovery must keep listing this sidecar at its real host, even if the Raft configuration
+        # has moved the node's id elsewhere. Otherwise, Prometheus would lose the only sidecar that sees that.
+        if node.id in members and node.left_address:
             members[node.id] = node.left_address
         return sidecar_places(self._config, members)
 
@@ -185,10 +188,10 @@ class OtherSidecars:
 def choose_reporters(
     members: Iterable[str], own: str | None, leader: str | None, voters: Container[str] = ()
 ) -> list[str]:
-    """Return the members whose sidecars the sidecar of ``own`` asks for reports.
+    """Return the members from whose sidecars the sidecar of ``own`` fetches reports.
 
-    These are all others, or in a large cluster the leader and some others, the voters first. Each sidecar
-    has different ones.
+    With up to nine members, these are all others. In a larger cluster, they are the leader and seven more,
+    voters first. A hash of both ids breaks ties, so that each sidecar chooses different ones.
     """
     others = [peer for peer in members if peer != own]
     if len(others) > MAX_REPORTERS:

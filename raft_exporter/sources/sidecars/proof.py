@@ -30,7 +30,7 @@ _ANSWER: Final = b"raft-exporter report answer 1"
 _OVERRIDES: Final = b"raft-exporter overrides 1"
 _NONCE_BYTES: Final = 16
 MIN_SECRET: Final = 16
-"""The minimum length. The receiver of a request could guess a short secret offline."""
+"""The minimum length of a secret. The receiver of a signed request could guess a shorter one offline."""
 _MAX_SECRET: Final = 1024
 _AUTHORIZATION: Final = re.compile(
     rf"(?i:{SCHEME}) nonce=([0-9a-f]{{32}})(?:, member=([A-Za-z0-9._~%-]{{1,3072}}))?"
@@ -42,9 +42,10 @@ Secrets: TypeAlias = Sequence[Secret]
 
 
 class OutgoingRequest:
-    """The authentication of a request, and of its response, on the client.
+    """The client's side of one signed request: its ``authorization`` header, and the check of the response.
 
-    Some versions require the id of the ``member`` in the request, others refuse it.
+    ``known`` are the secrets to sign with. Some versions of the other sidecar require the id of the
+    ``member`` in the request, and others reject it.
     """
 
     __slots__ = ("_asked", "authorization")
@@ -63,7 +64,7 @@ class OutgoingRequest:
 
 
 class VerifiedRequest:
-    """An authenticated request, on the server."""
+    """A request whose signature is valid. The server uses it to sign its response with the same secret."""
 
     __slots__ = ("_about", "_secret")
 
@@ -96,9 +97,10 @@ def exchange_token(token: Secret | None) -> Secret | None:
 
 
 def prove_overrides(overrides: bytes, token: Secret) -> str:
-    """Return the HMAC of encoded overrides with the operators' token, for versions that need it.
+    """Return the HMAC of the encoded overrides, keyed with the operators' token.
 
-    It does not prove that the overrides are recent.
+    Versions that do not authenticate the whole report need this. It has no nonce, so it does not prove that
+    the overrides are recent.
     """
     return _mac(token, _OVERRIDES, overrides)
 

@@ -42,7 +42,10 @@ HINTS: Final = {
 
 
 class NoReportError(Exception):
-    """There is no valid report. ``reason`` is one of :data:`REJECTIONS`. None: there was no response."""
+    """A request to another sidecar brought no valid report.
+
+    ``reason`` is one of :data:`REJECTIONS`, or None if there was no response.
+    """
 
     def __init__(
         self,
@@ -60,7 +63,7 @@ class NoReportError(Exception):
 
 
 def no_report(error: Exception) -> NoReportError:
-    """Return the outcome of a failed request. A local error says nothing about the member."""
+    """Convert the exception of a failed request to a :class:`NoReportError` with the fitting outcome."""
     if isinstance(error.__cause__, ssl.SSLError):  # with TLS 1.3, an alert can arrive after the handshake
         error = error.__cause__
     match error:

@@ -1,8 +1,11 @@
-"""The report that sidecars send each other, as JSON (docs/development/protocols.md).
+"""The wire format of the report that sidecars send each other, as JSON (docs/development/protocols.md).
 
-A report has the direct evidence of its sidecar and its own assessment. Of the verdict, it has only the
-problems that are unverified or resolved. It has ages instead of timestamps, so that the clocks do not need to
-agree. Only overrides have timestamps.
+:func:`encode` and :func:`decode` convert between that format and ``Report`` in ``cluster/evidence.py``, which
+explains the fields. The structs here add the limits for untrusted input, and appear in the OpenAPI document.
+
+A report has its sidecar's direct evidence and its own assessment. Of the verdict, it has only the problems
+that are unverified or resolved. It has ages instead of timestamps, so that the clocks do not need to agree.
+Only overrides have timestamps.
 """
 
 from __future__ import annotations
@@ -50,7 +53,7 @@ MAX_ENTRIES: Final = 1000
 _MAX_ID: Final = 256
 _MAX_ADDRESS: Final = 1024
 _MAX_AHEAD: Final = 86400.0
-"""The maximum clock difference in seconds. An override that was set later than this is invalid."""
+"""The largest accepted clock difference, in seconds. An override set further in the future is invalid."""
 
 _Age = Annotated[float, Meta(ge=0, le=1e12)]
 _Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
@@ -265,9 +268,9 @@ class ReportDocument(Struct):
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
     muted_if_refused: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
-    """The same for a reader that does not accept the overrides, because it has another token or none."""
+    """The members with a shared override, for a reader that rejects ``overrides`` for lack of the token."""
     overrides: msgspec.Raw = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
-    """These are decoded only if the report or ``overrides_proof`` authenticates them."""
+    """The shared overrides. They are decoded only if the response or ``overrides_proof`` is authentic."""
     overrides_proof: str = ""
     host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
     """The name of each member's host or pod, by member id."""
@@ -279,11 +282,11 @@ class ReportDocument(Struct):
 
 
 class Message(Struct, frozen=True):
-    """A decoded report.
+    """A decoded report, with the overrides that came with it.
 
-    ``report.age`` is 0, since only the receiver knows the duration of the request. ``refused`` is the number
-    of invalid overrides. If they are not authenticated, it is 1 for all of them. If they are not ``fresh``,
-    they can be a copy of old ones.
+    ``report.age`` is 0, since only the caller knows how long the request took. ``refused`` is the number of
+    invalid overrides, or 1 if the whole list is not authenticated. ``fresh`` means that the response was
+    signed for this request. Otherwise, the overrides may be a replayed copy of old ones.
     """
 
     report: Report
@@ -496,7 +499,7 @@ def _decode_roster(received: _Roster | None) -> ReportedRoster | None:
 
 
 def _seat_name(name: str) -> str:
-    """It reaches notifications, so it must look like a host name."""
+    """Return a reported seat's name if it looks like a host name, else "A voter". Notifications show it."""
     return name if all(map(HOST_NAME.fullmatch, name.split("."))) else "A voter"
 
 
@@ -544,8 +547,9 @@ def _override(raw: msgspec.Raw, wall: float) -> Override | None:
 def is_sound(override: Override, wall: float) -> bool:
     """Return whether an override that arrived at the Unix time ``wall`` is valid.
 
-    An operator can set its state, its texts have valid characters and lengths, it expires within 30 days, and
-    it was not set in the future. The last check allows for wrong clocks.
+    Its state must be one that an operator can set, and its texts must have valid characters and lengths. It
+    must expire within 30 days. It may have been set at most a day in the future, which allows for wrong
+    clocks.
     """
     return (
         override.state in {*FORCED, ""}

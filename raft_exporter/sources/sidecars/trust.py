@@ -20,11 +20,14 @@ class ReportTrust(Struct, frozen=True):
     secrets: WatchedFiles[Secrets] | None = None
     tls: TlsConfig = TlsConfig()
     context: WatchedFiles[ssl.SSLContext] | None = None
-    """None: the system's CA certificates apply, and there is no client certificate."""
+    """The TLS context. None: the system's CA certificates apply, and there is no client certificate."""
 
     @classmethod
     def of(cls, reports: ReportsConfig, before: ReportTrust) -> ReportTrust:
-        """Read the files of ``reports``. Reuse unchanged keys of ``before``. StartError if one is invalid."""
+        """Read the files that ``reports`` names. StartError if one is invalid.
+
+        After a reload, the watchers in ``before`` are reused for the settings that have not changed.
+        """
         key = "reports.token_file"
         try:
             secrets = before.secrets if reports.token_file == before.token_file else None
@@ -47,5 +50,5 @@ class ReportTrust(Struct, frozen=True):
         return self if url.startswith("https:") else ReportTrust(self.token_file, self.secrets)
 
     def authenticates(self, url: str) -> bool:
-        """Return whether the sidecar at a URL must authenticate."""
+        """Return whether the sidecar at a URL must prove its identity, by the secret or by a certificate."""
         return self.secrets is not None or (url.startswith("https:") and self.tls.verify)

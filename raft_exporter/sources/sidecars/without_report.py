@@ -34,7 +34,7 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
         return self.error == SEALED_WITHOUT_ID
 
     def as_report(self, peer: str) -> OtherReport:
-        """Return the evidence about who runs at the address of the member ``peer``.
+        """Return this answer as evidence about which server runs at the address of the member ``peer``.
 
         It is judged like a report. So another cluster id counts only if the server advertises that member's
         Raft address. A pod of another cluster that has merely got the same IP address does not.
@@ -46,7 +46,7 @@ UNKNOWN_NODE: Final = UnnamedNode(WITHOUT_ID)
 
 
 def decode_unnamed(body: bytes) -> UnnamedNode:
-    """Decode the body of such an answer. One that is not valid says nothing about the node."""
+    """Decode the body of a response with status 503. Return :data:`UNKNOWN_NODE` if it is not valid."""
     try:
         return msgspec.json.decode(body, type=UnnamedNode)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):

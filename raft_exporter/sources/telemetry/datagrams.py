@@ -19,11 +19,11 @@ from raft_exporter.runtime.errors import StartError, system_reason
 SocketAddress: TypeAlias = tuple[Any, ...] | str
 
 _RECEIVE_BUFFER: Final = 4 * 1024 * 1024
-"""The size in bytes, for bursts of packets. The kernel limits it to ``net.core.rmem_max``."""
+"""The bytes of a socket's receive buffer, for bursts. The kernel limits it to ``net.core.rmem_max``."""
 
 
 class Place(Struct, frozen=True):
-    """The sockets of one configured address. ``path`` is the path of a Unix socket."""
+    """The sockets that listen on the configured address ``where``. ``path`` is set for a Unix socket."""
 
     where: str
     sockets: tuple[socket.socket, ...]
@@ -52,7 +52,10 @@ class Relay:
             self._send = lambda data: sock.sendto(data, to)
 
     def send(self, data: bytes) -> bool:
-        """Send a packet. Return False if it was lost, or the previous one: UDP reports that only later."""
+        """Send a packet, and return False if a packet was lost.
+
+        That can be the previous packet, because UDP reports a closed port only with the next send.
+        """
         try:
             self._send(data)
         except ConnectionRefusedError:  # this error can be for the previous packet
@@ -64,7 +67,7 @@ class Relay:
         return True
 
     def reaches(self, own: SocketAddress) -> bool:
-        """Return whether ``own``, an address of the exporter, would receive the packets."""
+        """Return whether the relayed packets would arrive at ``own``, an address of the sidecar itself."""
         if isinstance(own, str) or isinstance(self.to, str):
             return own == self.to
         to = ipaddress.ip_address(self.to[0].partition("%")[0])

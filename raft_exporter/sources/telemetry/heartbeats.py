@@ -1,4 +1,9 @@
-"""Collects what the node's telemetry shows, and turns it into evidence at regular intervals."""
+"""Collects what the node's telemetry shows, and turns it into evidence at regular intervals.
+
+The statsd receiver and the Prometheus scraper add heartbeats, state changes and timers to :class:`Telemetry`.
+``node_sources.py`` calls :meth:`Telemetry.update` ten times per second, which passes them to the cluster
+state. Telemetry names no leader, but the node's role follows from whether it sends or receives heartbeats.
+"""
 
 from __future__ import annotations
 
@@ -31,20 +36,23 @@ SOURCE: Final = "telemetry"
 PEER_REASONS: Final = ("unknown_peer", "ambiguous_peer")
 """The reasons to reject a valid heartbeat: no member has this name, or more than one."""
 _ROLE_EXPIRY: Final = 10.0
-"""Time in seconds after which a role expires: twice Consul's default HeartbeatTimeout."""
+"""Seconds without a proof after which the node's role is unknown: twice Consul's default HeartbeatTimeout."""
 _LEADER_HEARTBEATS: Final = 3
-"""The number of successive heartbeats from a leader that prove that the node is not leader.
+"""How many heartbeats in a row a leader must receive from another leader before it counts as a follower.
 
-A former leader that comes back sends one or two heartbeats to its successor.
+Fewer prove nothing: a former leader that comes back sends one or two heartbeats to its successor.
 """
 _OLD_HEARTBEAT_SECONDS: Final = 1.0
-"""Seconds in which a new candidate still gets heartbeats of the last term, such as after a pause."""
+"""Seconds for which a new candidate's received heartbeats do not make it a follower.
+
+They can still be from the previous term, for example after a pause of the process.
+"""
 _MAX_CHANGES: Final = 16
-"""The maximum number of state changes per turn. Of more changes, the latest are kept."""
+"""The most role changes that are kept between two updates. If there are more, the latest ones are kept."""
 
 
 class Form(Enum):
-    """The characters that a telemetry sink replaces with an underscore in the id of a peer."""
+    """How a telemetry sink spells a peer's id. The value has the characters that it replaces with ``_``."""
 
     EXACT = ""
     STATSD = ": "
@@ -52,7 +60,7 @@ class Form(Enum):
 
 
 class _Answers(Struct):
-    """The heartbeats that one peer answered since the last turn."""
+    """The heartbeats that one peer has answered since the last update."""
 
     histogram: Histogram
     count: int = 0
@@ -60,12 +68,13 @@ class _Answers(Struct):
 
 
 class Telemetry:
-    """Collects the telemetry of this node, and passes evidence to ``take`` at each turn.
+    """Collects the telemetry of this node, and passes it to ``take`` as evidence at each :meth:`update`.
 
     ``members`` returns the ids of the members. Heartbeats of other ids are rejected. ``reports_role`` returns
-    whether telemetry is the only source of the node's state, and so has to report the role. The argument
-    ``at`` is the time of an event, on the clock that :meth:`update` uses. For one scrape or packet, call
-    :meth:`heartbeat` first, then :meth:`state`, then :meth:`leader_heard`.
+    whether telemetry is the only source of the node's state, and so has to report the role.
+
+    The methods' argument ``at`` is the time of an event, on the clock that :meth:`update` uses. For one
+    scrape or packet, call :meth:`heartbeat` first, then :meth:`state`, then :meth:`leader_heard`.
     """
 
     def __init__(
@@ -88,7 +97,10 @@ class Telemetry:
         self._role = Role.UNKNOWN
         self._role_at = NEVER
         self._entered = False
-        """Whether the node reported the role itself. Otherwise, heartbeats prove it."""
+        """Whether a state metric of the node has reported the role.
+
+        Otherwise, it is inferred from heartbeats.
+        """
         self._contradictions = 0
         """The number of successive heartbeats that contradict the role."""
         self._changes: deque[tuple[Role, float]] = deque(maxlen=_MAX_CHANGES)
@@ -149,17 +161,20 @@ class Telemetry:
         self._changes.append((role, at))
 
     def heard(self, at: float) -> None:
-        """Add any Raft metric. After a long silence, the role becomes unknown."""
+        """Record that a Raft metric has arrived. If none had for 10 s, the earlier role no longer counts."""
         if at - self.heard_at > _ROLE_EXPIRY:
             self._set_role(Role.UNKNOWN, at, entered=False)
         self.heard_at = max(self.heard_at, at)
 
     def update(self, now: float) -> None:
-        """Pass on the evidence since the last turn. The role comes first: heartbeats depend on it."""
+        """Pass on the evidence since the last update.
+
+        The role comes first, because the cluster state uses a heartbeat only if it fits the node's role.
+        """
         self._update_members()
         is_new = self.heard_at > self._reported_heard_at
         if is_new and self._reports_role():
-            # An election can be over within one turn. The status alone does not show it.
+            # An election can be over between two updates, so the status alone would not show it.
             for role, at in self._changes:
                 self._take(RoleChanged(role, age=max(now - at, 0.0)))
             self._take(self._status(now))
@@ -191,7 +206,7 @@ class Telemetry:
             self._take(TelemetryHeard(age=max(now - self.heard_at, 0.0)))
 
     def role(self, now: float) -> Role:
-        """Return the role of the node. It is unknown without a proof."""
+        """Return the node's role, or unknown if the telemetry has stopped proving it."""
         is_alive = now - self.heard_at <= _ROLE_EXPIRY
         is_proven = is_alive and (self._entered or now - self._role_at <= _ROLE_EXPIRY)
         return self._role if is_proven else Role.UNKNOWN
@@ -219,9 +234,10 @@ class Telemetry:
         return answers
 
     def _prove_leader(self, count: int, at: float) -> None:
-        """Evaluate answered heartbeats: only a leader sends them.
+        """Infer from ``count`` answered heartbeats that the node leads. Only a leader sends heartbeats.
 
-        A leader that steps down can still get one answer from each peer.
+        A leader that has just stepped down can still get one answer from each peer. So a different known role
+        changes only after more answers than there are members.
         """
         if self._role is Role.LEADER:
             self._role_at, self._contradictions = at, 0

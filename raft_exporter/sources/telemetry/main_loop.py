@@ -15,9 +15,15 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.sources.telemetry.prometheus_parser import samples, suffix
 
 _BETWEEN: Final = 0.5
-"""Less than the shortest time in seconds between two samples of the saturation, which is one second."""
+"""Seconds after the start of a snapshot within which a saturation sample can still be from before it.
+
+This is less than the shortest time between two such samples, which is one second.
+"""
 _SHORT_SNAPSHOT: Final = 2.0
-"""Seconds. The end of a snapshot shows only in the next sample of the saturation."""
+"""Seconds for which a snapshot must last before the node is reported as installing it.
+
+A shorter one may already be over: its end shows only in the next saturation sample.
+"""
 # The search is several times faster if the pattern begins with plain text.
 _STATSD: Final = re.compile(
     rb"raft\.(?<![^.\n]raft\.)(?:(thread\.main\.saturation[.:])|(leader\.lastContact[.:])"
@@ -27,9 +33,10 @@ _PROMETHEUS: Final = re.compile(rb"raft_(?:thread_main_saturation|leader_lastCon
 
 
 class Signs(NamedTuple):
-    """How often telemetry has each sign of the main loop.
+    """How many samples of each metric of the main loop the telemetry contains.
 
-    ``snapshots`` is the number of snapshots from the leader that the node began to install.
+    ``saturation`` and ``last_contact`` count the two metrics that only the main loop moves. ``snapshots`` is
+    the number of snapshots from the leader that the node began to install.
     """
 
     saturation: int = 0
@@ -42,25 +49,27 @@ class Signs(NamedTuple):
 
 
 class MainLoop:
-    """The main loop of one node. All times are of the same clock."""
+    """Tracks when one node's main loop last worked, from the :class:`Signs` in its telemetry."""
 
     def __init__(self) -> None:
         self.at = NEVER
-        """The latest proof that it works. It stays NEVER if the node does not report its saturation.
+        """When the main loop last proved that it works. NEVER until the node has reported its saturation.
 
-        Old versions do not. There, the other metric stops when the leader steps down.
+        Old versions of hashicorp/raft do not report that. Their only other sign, ``lastContact``, stops when
+        the leader steps down, which would look like a hang.
         """
         self._snapshot_at = NEVER
 
     @property
     def installs_snapshot(self) -> bool:
-        """Whether the latest proof is that it has been installing a snapshot for some time."""
+        """Whether the main loop has been installing a snapshot for at least two seconds."""
         return self._snapshot_at > NEVER and self.at - self._snapshot_at >= _SHORT_SNAPSHOT
 
     def add(self, signs: Signs, at: float) -> None:
-        """Add the signs in telemetry that arrived ``at`` this time.
+        """Add the signs from telemetry that arrived at the time ``at``.
 
-        While a node installs a snapshot, its main loop does nothing else. This is no fault.
+        While a node installs a snapshot, its main loop does nothing else. That is not a fault, so the main
+        loop counts as working until the snapshot ends.
         """
         if signs.saturation:
             self.at = max(self.at, at)
@@ -72,7 +81,11 @@ class MainLoop:
             self.worked(at)
 
     def worked(self, at: float) -> None:
-        """Add another proof. After a restart, a new state comes before the first sample."""
+        """Record a different proof that the main loop worked, such as a change of the node's role.
+
+        After a restart, the new role arrives before the first saturation sample. The proof is ignored if the
+        node has never reported its saturation.
+        """
         if self.at > NEVER:
             self.at = max(self.at, at)
 

@@ -1,4 +1,4 @@
-"""Separates the statsd lines of other systems, which can share a host and a port with the node."""
+"""Filters out the statsd lines of other systems, which can run on the same host and send to the same port."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _SYSTEM_OF_PREFIX: Final[Mapping[bytes, str]] = {
     b"openbao": "vault",
     b"dkron": "dkron",
 }
-"""The default prefixes. Any other one can be the user's own."""
+"""The system that uses each metric prefix by default. Any other prefix can be the user's own, and is kept."""
 
 
 def without_other_systems(data: bytes, system: str) -> tuple[bytes, list[str]]:

@@ -43,7 +43,8 @@ class Counters:
         self._legacy.update(each.legacy for each in scrape.heartbeats.values() if each.legacy is not None)
         heartbeats = {key: each for key, each in scrape.heartbeats.items() if key not in self._legacy}
         counts = {key: each.count for key, each in scrape.heartbeats.items()} | scrape.leader_heartbeats
-        # A counter does not expire right after an increase. The process restarted, and its states began at 0.
+        # A counter that has just increased can't have expired. If it is missing or lower now, the process has
+        # restarted, and its state counters began at 0 too.
         if any(counts.get(key, -1) < count for key, count in self._increased.items()):
             self._states.clear()
         answered = {key: self._answered(key, each) for key, each in heartbeats.items()}

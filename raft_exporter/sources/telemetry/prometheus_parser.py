@@ -35,7 +35,7 @@ _RAFT: Final = re.compile(
     rb"raft_(?:appl|barrier|boltdb|candidate|commit|fsm|last_index|leader_(?:dispatch|last|oldest)|net_|peers"
     rb"|replication|rpc_|snapshot|state_|storage|thread|transition|verify|wal)"
 )
-"""The metrics of hashicorp/raft and its stores. A program can have its own ones with ``raft_``."""
+"""Matches the metrics of hashicorp/raft and its stores. A program can have other ones named ``raft_``."""
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
 _LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?>(?:[^\"\\]|\\.)*)\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.
@@ -62,11 +62,12 @@ Series: TypeAlias = tuple[bytes, Labels]
 
 
 class HeartbeatTotals(Struct, frozen=True):
-    """The number of heartbeats that a peer answered, and the sum of their round trips in seconds.
+    """The number of heartbeats that a peer has answered, and the sum of their round trips in seconds.
 
-    ``total`` is None if it is missing. ``legacy`` is the series that counts the same heartbeats, with the
-    peer in its name. If it is None, this is the legacy series, and ``peer`` has underscores for other
-    characters.
+    ``total`` is None if the response lacks the sum. hashicorp/raft can export each heartbeat twice: with the
+    peer as a label, and in a legacy series with the peer in the metric's name. For a labelled series,
+    ``legacy`` identifies its duplicate. For a legacy series, it is None, and ``peer`` has underscores in
+    place of special characters.
     """
 
     peer: str
@@ -150,7 +151,7 @@ def suffix(name: bytes, metric: bytes) -> bytes | None:
 
 
 def state(name: bytes) -> Role | None:
-    """Return the state whose entries a metric counts."""
+    """Return the Raft role whose entries a ``raft_state_*`` counter counts. None for any other metric."""
     return _STATES.get((suffix(name, b"raft_state_") or b"").removesuffix(b"_total"))
 
 

@@ -30,17 +30,20 @@ _MAX_PACKET: Final = 256 * 1024
 _BATCH: Final = 64
 """The most packets that are read at once. Then the event loop does its other work."""
 _PAUSE: Final = 0.1
-"""The longest time in seconds for which the packets of a busy node wait. Its sink also waits so long."""
+"""The longest time, in seconds, for which a busy node's packets wait to be read together.
+
+The node's statsd sink buffers them for just as long.
+"""
 _BUSY: Final = 0.02
-"""A node is busy if there are fewer seconds between its packets."""
+"""A node counts as busy if its packets are, on average, less than this many seconds apart."""
 
 
 class StatsdSource:
     """Receives packets, passes their content to :class:`Telemetry`, and relays each packet unchanged.
 
-    There is no authentication: each line counts as one of the node, unless it has another system's prefix.
-    The log never has content of a packet. ``now`` is the clock of the evidence. ``system`` returns that of
-    the node, if it is known.
+    statsd has no authentication, so each line counts as the node's, unless it has another system's prefix.
+    The content of a packet is never logged. ``now`` returns the observed time. ``system`` returns the node's
+    system, or None if that is unknown.
     """
 
     def __init__(
@@ -86,7 +89,10 @@ class StatsdSource:
         self._telemetry.forgeable = any(place.path is None for place in self._places)
 
     def update(self, now: float, pause: float) -> None:
-        """Set whether telemetry is up: the last Raft metric is at most ``pause`` seconds old."""
+        """Set whether the telemetry is up.
+
+        It is down after ``pause`` seconds without a Raft metric, but not before ``_MIN_SILENCE``.
+        """
         up = now - self._heard_at < max(pause, _MIN_SILENCE)
         if up != self._inputs.up.get(SOURCE):
             self._inputs.up[SOURCE] = up
@@ -141,9 +147,9 @@ class StatsdSource:
     def _readable(self, sock: socket.socket) -> None:
         """Read the waiting packets, and evaluate them together.
 
-        A busy node sends a thousand packets per second, and each wake-up takes CPU time from it. So the
-        source then waits until about half a batch has arrived. It does not wait with a Unix socket, which
-        holds too few packets, or with a relay, which must not lose any.
+        A busy node sends a thousand packets per second, and each wake-up of the sidecar takes CPU time from
+        the node. So the source then pauses until about half a batch has arrived. It does not pause with a
+        Unix socket, which holds too few packets, or with a relay, which must not lose any.
         """
         packets: list[bytes] = []
         size = 0

@@ -44,19 +44,27 @@ _MAX_NAME: Final = 512
 _FLUSH: Final = 0.25
 """The longest time in seconds between two packets of the statsd sink. It flushes every 100 ms."""
 _MAX_DIFFERENCE: Final = 0.010
-"""The maximum difference in seconds between the two lines of one heartbeat. The captures show 0.00042."""
+"""The most seconds by which the round trips in the two lines of one heartbeat may differ.
+
+In captured packets, they differ by up to 0.00042 s.
+"""
 _MAX_SCORE: Final = 16
+"""The limit of the :class:`Deduplicator`'s score in both directions."""
 _SINGLE: Final = 4
-"""What a single line subtracts from the score."""
+"""How much a heartbeat line without a duplicate subtracts from the :class:`Deduplicator`'s score."""
 _MAX_UNTAGGED: Final = 16
-"""The number of successive lines without a tag after which they count as heartbeats again."""
+"""How many untagged heartbeat lines in a row show that the sink has stopped using tags.
+
+Until then, such lines are dropped as duplicates of the tagged ones.
+"""
 _MAX_PEERS: Final = 1024
 
 
 class Heartbeat(Struct, frozen=True):
-    """A heartbeat that ``peer`` answered.
+    """A heartbeat that ``peer`` answered after ``seconds``.
 
-    ``tagged``: the peer is a dogstatsd tag. Otherwise it is part of the name, and the host can follow it.
+    If ``tagged``, the peer comes from a dogstatsd tag. Otherwise, it comes from the metric's name, and can
+    still have the host appended.
     """
 
     peer: str
@@ -78,7 +86,7 @@ class LeaderHeartbeat(Struct, frozen=True):
 
 
 class Activity(Struct, frozen=True):
-    """Raft's main loop runs."""
+    """A line of a metric that only Raft's main loop moves. ``host`` is the host at the end of its name."""
 
     host: str
 
@@ -95,19 +103,21 @@ class Packet(Struct, frozen=True):
 
 
 class Deduplicator:
-    """Returns each heartbeat once, although hashicorp/raft emits it twice: with a label and without.
+    """Returns each heartbeat once, although hashicorp/raft emits it twice: with a peer label, and without.
 
-    The statsd sink writes both in the same way. The second line follows the first, with a slightly higher
-    value, possibly in the next packet. dogstatsd adds a tag to the first line. Then only lines with a tag
-    count. With NoLegacyTelemetry the second line is missing. A score detects that: it rises by 1 with each
-    pair, and falls by 4 with each single line.
+    With dogstatsd, the first line has a tag, so only tagged lines count.
 
-    Nomad's sink appends the host to every name. Names without a label show which host that is.
+    The plain statsd sink writes both lines in the same way. The second one follows the first with a slightly
+    higher value, possibly in the next packet. But with NoLegacyTelemetry, there is no second line, and two
+    similar lines are two heartbeats. A score tells the two cases apart: it rises by 1 with each pair, and
+    falls by 4 with each single line.
+
+    Nomad's sink also appends the host to every name. The metrics without a peer show what that suffix is.
     """
 
     def __init__(self) -> None:
         self._pending: dict[str, tuple[float, float]] = {}
-        """The last line of each peer that may have its second line in the next packet: value and time."""
+        """By peer, the value and time of a packet's last line, whose duplicate may be in the next packet."""
         self._score = 0
         self._found_single = False
         self._host = ""

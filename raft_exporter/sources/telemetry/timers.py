@@ -38,12 +38,16 @@ _P99: Final = re.compile(
     + rb')\{[^}\n]{0,512}quantile="0\.99"[^}\n]{0,512}\}[ \t]([0-9.eE+-]{1,32})(?=[ \t\r\n])'
 )
 _WINDOW: Final = 15.0
-"""Seconds for which a sample counts for the percentile: until the next scrape."""
+"""Seconds for which a sample counts toward the percentile, so that the next scrape includes it."""
 _BY_PROMETHEUS_NAME: Final = {name.replace(b".", b"_"): timer for name, timer in _TIMERS.items()}
 
 
 class Percentiles:
-    """The 99th percentile of each timer: of the latest statsd samples, or as the node has calculated it."""
+    """The 99th percentile of each timer.
+
+    With statsd, it is calculated from the latest samples. With Prometheus metrics, the node has calculated
+    it.
+    """
 
     def __init__(self) -> None:
         self._samples = {timer: deque[tuple[float, float]](maxlen=1000) for timer in Timer}
