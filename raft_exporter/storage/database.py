@@ -31,7 +31,7 @@ APPLICATION_ID: Final = 0x72616674
 """``PRAGMA application_id`` of the database: "raft" in ASCII."""
 
 SCHEMA_VERSION: Final = 2
-"""``PRAGMA user_version``. Version 1 has another table, for evidence. That table stays as it is."""
+"""The ``PRAGMA user_version`` of the schema. Version 1 also has a table of evidence, which is left alone."""
 
 _SCHEMA: Final = f"""
 BEGIN IMMEDIATE;
@@ -51,10 +51,10 @@ COMMIT;
 
 _WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
 _ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
-"""These tables are optional, and need no new version: earlier releases ignore them."""
+"""The tables of the write periods and the roster need no new schema version: earlier releases ignore them."""
 
 _BUSY_SECONDS: Final = 1.0
-"""How long to wait for another process that has locked the database."""
+"""Seconds to wait for another process that has locked the database."""
 
 _MAX_MOVED: Final = 8
 """Maximum number of unusable files that are kept next to the database."""
@@ -82,7 +82,10 @@ _SEATS: Final = Decoder(StoredRoster)
 
 
 class Stored(Struct, frozen=True):
-    """What is kept across a restart. ``memory_at`` is a Unix time. The events are in order, oldest first."""
+    """Everything that is kept across a restart of the sidecar.
+
+    ``memory`` has the members, as of the Unix time ``memory_at``. The ``events`` are in order, oldest first.
+    """
 
     memory: Memory | None = None
     memory_at: float = 0.0
@@ -94,7 +97,10 @@ class Stored(Struct, frozen=True):
 
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
-    """Return the content of the database with its latest events, and the number of unreadable rows."""
+    """Return the content of the database with its latest ``events``, and the number of unreadable rows.
+
+    A missing database is created. On a full or read-only disk, the database is opened read-only.
+    """
     try:
         with _opened(path) as connection:
             return _load(connection, events)
@@ -106,7 +112,7 @@ def load(path: Path, events: int) -> tuple[Stored, int]:
 
 
 def read(path: Path, events: int) -> Stored:
-    """Return the same without a change to the file."""
+    """Return the content of the database with its latest ``events``, without changing the file."""
     with read_only(path) as connection:
         return _load(connection, events)[0]
 
@@ -141,12 +147,19 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
-    """Releases before 0.5.0 update the members, but not the roster. After a rollback, it can be outdated."""
+    """Return whether all voters of a stored roster are among the stored members.
+
+    Releases before 0.5.0 update the members, but not the roster. So after a rollback, the roster can be
+    outdated.
+    """
     return not members or {seat.id for seat in roster.voters} <= {member.server.id for member in members}
 
 
 def events(path: Path, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
-    """Return the latest ``limit`` events between two numbers, of all members or of one, oldest first."""
+    """Return the latest ``limit`` events whose ids are between ``after`` and ``before``, oldest first.
+
+    If ``peer`` is not None, return only the events of that member.
+    """
     wanted = "journal WHERE id > ?1 AND id < ?2 AND (?3 IS NULL OR peer = ?3) ORDER BY row DESC LIMIT ?4"
     with read_only(path) as connection:
         return _values(connection, _ENTRY, wanted, after, before, peer, limit)[0][::-1]
@@ -161,9 +174,10 @@ def _replace_periods(connection: sqlite3.Connection, table: str, periods: Sequen
 
 
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
-    """Replace all but the events, add the new events, and remove those that exceed ``limits``.
+    """Write ``stored`` to the database, and return how many events were deleted because of their age.
 
-    Ages count up to the latest event, but not beyond the Unix time ``now``. Return how many were too old.
+    The events are appended, and everything else is replaced. Then the events that exceed ``limits`` are
+    deleted. Their ages count up to the latest event, but not beyond the Unix time ``now``.
     """
     with _opened(path) as connection, connection:
         connection.execute("BEGIN IMMEDIATE")
@@ -203,7 +217,7 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
 
 
 def extend_writes(path: Path, longer: WritePeriod) -> None:
-    """Replace the last period of the writes, which changes only one page."""
+    """Replace the last stored write period with ``longer``. This is cheap: it changes one database page."""
     with _opened(path) as connection:
         connection.execute(
             "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(longer),)
@@ -211,7 +225,7 @@ def extend_writes(path: Path, longer: WritePeriod) -> None:
 
 
 def move_aside(path: Path, wall: float) -> Path:
-    """Rename an unusable database after the Unix time ``wall``, and return its new path."""
+    """Rename an unusable database, with the Unix time ``wall`` in its new name, and return the new path."""
     new = path.with_name(f"{path.name}.unusable-{int(wall)}")
     others = list(path.parent.glob(f"{glob.escape(path.name)}.*-*[0-9]"))
     if len(others) >= _MAX_MOVED or new in others:

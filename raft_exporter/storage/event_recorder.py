@@ -57,12 +57,13 @@ class EventRecorder:
         self._record([self._of(transition, now) for transition in transitions])
 
     def record_leader(self, state: ClusterState, now: float) -> None:
-        """Record a new leader, if there is one at the observed time ``now``."""
+        """Record a change of the leader, with the seconds for which no leader worked before it."""
         leader, since = leadership(state, now), self._leaderless_since
         member = state.members.get(leader.id or "")
         if member is not None and leader.id != self._leader:
             if self._leader is not None:
-                # The pause may have begun while this node was isolated.
+                # If this node was isolated until just before, it does not know when the cluster lost its
+                # leader.
                 was_isolated = since is not None and since - state.resumed_at < state.thresholds.gone_after
                 pause = None if since is None or was_isolated else now - since
                 self._record([self._of_member(state, member, now, leads=True, leaderless_for=pause)])
@@ -71,7 +72,7 @@ class EventRecorder:
         self._leaderless_since = (since or now) if missing and not state.isolated else None
 
     def record_seals(self, state: ClusterState, now: float) -> None:
-        """Record each member that runs, but is sealed, once for each time that it is offline."""
+        """Record each offline member that turns out to be sealed, once for each time that it is offline."""
         offline = {peer for peer, member in state.members.items() if member.detected.state is State.OFFLINE}
         new = sorted(peer for peer in offline - self._sealed if state.is_sealed(peer, now))
         self._sealed = offline & {*self._sealed, *new}
@@ -130,7 +131,7 @@ class EventRecorder:
         )
 
     def _of_member(self, state: ClusterState, member: Member, now: float, **news: Any) -> Entry:
-        """Return news about a member whose state has not changed."""
+        """Return an event that is not a state change, such as a new leader. ``news`` has its own fields."""
         peer, detected = member.server.id, member.detected
         return self._entry(
             EntryKind.STATE,

@@ -1,4 +1,7 @@
-"""The event log: state changes of members, changes of overrides, and starts of the sidecar."""
+"""The event log: changes of members, leaders, problems and overrides, and starts of the sidecar.
+
+``event_recorder.py`` adds the events, the API and the status page show them, and the database stores them.
+"""
 
 from __future__ import annotations
 
@@ -23,10 +26,13 @@ _RENAMED: Final = {
     "host_since": "sidecar_host_since",
     "gone_at": "reported_closed_at",
 }
-"""Released fields of the evidence, and the field that has the value of each."""
+"""The released names of some fields in an event's ``evidence``, with their names in ``MemberEvidence``."""
 
 _CONSTANT: Final = {"connected": False, "run_count": 0, "heartbeat_lag": 0.0, "witness_unanswered": False}
-"""Released fields of the evidence that have no value. Released clients refuse null."""
+"""Released fields of an event's ``evidence`` that have no source, with a fixed value for each.
+
+They can't be null, because released clients refuse that.
+"""
 
 
 class EntryKind(StrEnum):
@@ -100,7 +106,11 @@ class EventLog:
         return self._entries[0].id if self._entries else self._next
 
     def restore(self, entries: Iterable[Entry]) -> None:
-        """Add stored events, oldest first. If there are events already, only continue the numbers."""
+        """Add the stored events, oldest first.
+
+        If the database was late and there are new events already, only continue the ids after the stored
+        ones.
+        """
         late = bool(self._entries)
         for entry in entries:
             if not late:
@@ -117,7 +127,7 @@ class EventLog:
     def after(
         self, last_id: int, limit: int, peer: str | None = None, before: float = math.inf
     ) -> list[Entry]:
-        """Return the latest ``limit`` events after ``last_id`` and below ``before``, oldest first."""
+        """Return the latest ``limit`` events with an id between ``last_id`` and ``before``, oldest first."""
         found: list[Entry] = []
         for entry in reversed(self._entries):
             if entry.id <= last_id or len(found) == limit:
@@ -129,7 +139,7 @@ class EventLog:
 
 
 def evidence_ages(evidence: MemberEvidence, now: float) -> dict[str, bool | int | float]:
-    """Return the evidence with times as ages at ``now``, without times that never occurred."""
+    """Return a member's evidence for an event: times become ages at ``now``, and ``NEVER`` is left out."""
     fields: dict[str, bool | int | float] = {}
     for name in evidence.__struct_fields__:
         value = getattr(evidence, name)

@@ -44,7 +44,10 @@ Seconds = Annotated[float, Meta(gt=0, le=1e6)]
 
 
 class Began(Struct, frozen=True, tag="began", array_like=True):
-    """``ClusterState(Thresholds.of(heartbeat_timeout, policy), static, at)``. ``wall`` is a Unix time."""
+    """Records that the cluster state was created at the observed time ``at``, the Unix time ``wall``.
+
+    The call is ``ClusterState(Thresholds.of(heartbeat_timeout, policy), static, at)``.
+    """
 
     at: Observed
     wall: Time
@@ -54,7 +57,7 @@ class Began(Struct, frozen=True, tag="began", array_like=True):
 
 
 class Restored(Struct, frozen=True, tag="restored", array_like=True):
-    """``restore(memory, age, at)``."""
+    """Records the call ``ClusterState.restore(memory, age, at)``."""
 
     at: Observed
     memory: Memory
@@ -62,21 +65,21 @@ class Restored(Struct, frozen=True, tag="restored", array_like=True):
 
 
 class Took(Struct, frozen=True, tag="took", array_like=True):
-    """``take(evidence, at)``."""
+    """Records the call ``ClusterState.take(evidence, at)``."""
 
     at: Observed
     evidence: Evidence
 
 
 class Detection(Struct, frozen=True, tag="judged", array_like=True):
-    """``detect(at)``, at the Unix time ``wall``."""
+    """Records the call ``ClusterState.detect(at)``, which happened at the Unix time ``wall``."""
 
     at: Observed
     wall: Time
 
 
 class Adopted(Struct, frozen=True, tag="adopted", array_like=True):
-    """``adopt(Thresholds.of(heartbeat_timeout, policy), static, at)``."""
+    """Records the call ``ClusterState.adopt(Thresholds.of(heartbeat_timeout, policy), static, at)``."""
 
     at: Observed
     heartbeat_timeout: Seconds
@@ -124,8 +127,9 @@ class _Segment:
 
 
 class EvidenceLog:
-    """Records the calls of one cluster state. Call a method here together with each call there.
+    """Records the calls of one cluster state, so that ``rehearse`` can replay them.
 
+    With each call of ``adopt``, ``restore``, ``take`` or ``detect``, call the matching method here.
     ``static`` are the members from the configuration. ``wall`` returns the Unix time.
     """
 
@@ -134,7 +138,10 @@ class EvidenceLog:
         self._static = tuple(static)
         self._wall = wall
         self._complete: deque[tuple[bytes, list[bytes]]] = deque(maxlen=_SEGMENTS)
-        """For each complete segment its start and its records. Large objects would fragment the heap."""
+        """The start and the compressed records of each complete segment.
+
+        The records stay in small chunks, because large objects would fragment the heap.
+        """
         self._segment = _Segment(state.started_at, [self._began(state.started_at)])
 
     def add_settings(self, static: Sequence[Server], at: float) -> None:
@@ -171,7 +178,10 @@ class EvidenceLog:
         return Began(at, self._wall(), thresholds.heartbeat_timeout, thresholds.policy, self._static)
 
     def _snapshot(self, at: float) -> Iterator[Record]:
-        """Return records that create a similar cluster state. Its detected states are as after a restart."""
+        """Return the records with which a replay can begin at the time ``at``.
+
+        They create a similar cluster state, whose detected states are as after a restart of the sidecar.
+        """
         node = self._state.node
         yield self._began(at)
         if node.id is not None:

@@ -1,7 +1,8 @@
-"""The overrides that all sidecars agree on.
+"""Merges the overrides from all sidecars, so that all end up with the same ones.
 
-For each member the latest override wins (a last-writer-wins register), so all sidecars end with the same
-overrides in any order. A cleared override stays as a tombstone. Times are Unix times in seconds.
+For each member, the latest override wins (a last-writer-wins register). So the order in which they arrive
+does not matter. A cleared override stays as a tombstone. Times are Unix times in seconds, and much of this
+module deals with clocks that are wrong or that jump.
 """
 
 from __future__ import annotations
@@ -15,13 +16,17 @@ from msgspec.structs import replace
 from raft_exporter.cluster.override import MAX_SECONDS, Override
 
 _TOMBSTONE_SECONDS: Final = MAX_SECONDS + 86400.0
-"""How long an override is kept. After that, all overrides that it replaced have expired too."""
+"""Seconds for which an override or a tombstone is kept after it was set.
+
+By then, each override that it replaced has expired.
+"""
 
 _MAX_AHEAD: Final = 86400.0
-"""Sidecars refuse an override that was set more than this after their own time."""
+"""Sidecars refuse an override whose ``set_at`` is more than this many seconds ahead of their clock."""
 _STEP: Final = 1.0
-"""Smaller errors of a clock are ignored."""
+"""The seconds up to which a jump or an error of the clock is ignored."""
 _JUST_SET: Final = 60.0
+"""Seconds for which a new override can replace an active one whose ``set_at`` is far in the future."""
 
 
 class Overrides:
@@ -30,13 +35,14 @@ class Overrides:
     def __init__(self, entries: Iterable[Override] = ()) -> None:
         self._entries: dict[str, Override] = {}
         self._offset: float | None = None
-        """The Unix time minus the monotonic time."""
+        """The Unix time minus the monotonic time. A change shows that the clock has jumped."""
         self.merge(entries)
 
     def merge(self, entries: Iterable[Override], wall: float = math.inf) -> list[Override]:
-        """Add overrides from another sidecar or from the database. Return those that were new.
+        """Add overrides from another sidecar or from the database, and return those that were new.
 
-        An override that was set after the present time ``wall`` lasts only for its duration.
+        An override from a clock that is ahead of the present time ``wall`` would last too long. So it ends
+        after its duration, counted from ``wall``.
         """
         new: dict[str, Override] = {}
         for each in entries:
@@ -48,10 +54,10 @@ class Overrides:
         return list(new.values())
 
     def advance(self, wall: float, monotonic: float, node: str) -> None:
-        """Mark the overrides that have ended. A step of the clock ``wall`` does not extend the others.
+        """Mark the overrides that have ended, and correct the others if the Unix time ``wall`` has jumped.
 
-        Nor does it shorten a maintenance that was started at this ``node``: its operator relies on the
-        reservation.
+        A jump backwards extends no override. A jump forwards does not shorten a maintenance that was started
+        at this ``node``, because its operator relies on the reservation.
         """
         offset = wall - monotonic
         step = 0.0 if self._offset is None else offset - self._offset
@@ -66,7 +72,11 @@ class Overrides:
             self._entries[peer] = entry if entry.is_active(wall) else replace(each, ends_at=0.0)
 
     def next_time(self, peer: str, wall: float) -> float:
-        """Return ``set_at`` for a new override: later than the current one, even if that clock is ahead."""
+        """Return ``set_at`` for a new override of ``peer``.
+
+        It is later than that of the present override, even if that came from a clock that is ahead.
+        Otherwise, the new override would lose the merge.
+        """
         present = self._entries.get(peer)
         if present is None or present.set_at > wall + _MAX_AHEAD:
             return wall
@@ -101,7 +111,9 @@ def as_it_applies(override: Override) -> Override:
 
 
 def _replaces(new: Override, present: Override, wall: float) -> bool:
+    """Return whether the override ``new`` wins over the ``present`` one of the same member."""
     if present.set_at > wall + _MAX_AHEAD >= new.set_at:
-        # The other sidecars refuse the present one. It must not block the member until its time has come.
+        # The present one is from so far in the future that the other sidecars refuse it. It must not block
+        # all new overrides of this member until that time.
         return not present.is_active(wall) or new.set_at > wall - _JUST_SET
     return new.shared != present.shared and new.shared > present.shared  # None has no order

@@ -1,4 +1,8 @@
-"""Sets, merges and expires overrides, and records an event for each change."""
+"""Sets, merges and expires overrides, and records an event for each change.
+
+The API and the other sidecars' reports supply the overrides. ``override_register.py`` decides which one wins,
+and this module copies the active ones to the cluster state.
+"""
 
 from __future__ import annotations
 
@@ -34,7 +38,7 @@ class OverrideService:
         self._monotonic = monotonic
         self._overrides = Overrides()
         self._complete_since = wall()
-        """The Unix time since which no cleared override is missing here."""
+        """The Unix time since which this sidecar has kept every tombstone that it has received."""
 
     def entries(self) -> tuple[Override, ...]:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
@@ -51,7 +55,7 @@ class OverrideService:
         self._state.overrides = self._active()
 
     def forget(self) -> None:
-        """Remove all overrides, because they belong to another node."""
+        """Remove all overrides. Call this if the stored ones turn out to belong to another node."""
         self._overrides, self._complete_since = Overrides(), self._wall()
         self._state.overrides = {}
 
@@ -83,10 +87,11 @@ class OverrideService:
         return self.set(peer, "", 0.0, author, reason)
 
     def take(self, entries: Iterable[Override], *, fresh: bool = True) -> None:
-        """Merge overrides of members, such as those from another sidecar.
+        """Merge overrides, such as those from another sidecar, and record an event for each change.
 
-        If they are not ``fresh``, they can be a copy of old ones. It must not bring back an override that was
-        cleared. So each one must have ended, or be so new that this sidecar would know if it was cleared.
+        If they are not ``fresh``, they may be a replayed copy of old ones, which must not bring back an
+        override that was cleared. So each one is accepted only if it has ended, or is so new that this
+        sidecar would have its tombstone.
         """
         self._end_expired()
         wall, expected = self._wall(), self._state.expected
@@ -107,9 +112,10 @@ class OverrideService:
                 self._events.record_override(ended, override, name_of(override.peer))
 
     def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
-        """End expired overrides. If the members are known, remove those of servers without a seat.
+        """End the overrides that have expired, and the maintenances that are over.
 
-        ``finished`` has the member and the ``set_at`` of each maintenance that is over.
+        ``finished`` has the member and the ``set_at`` of each such maintenance. If ``members_known``, also
+        remove the overrides of servers that are not members and have no vacant seat.
         """
         self._end_expired()
         self._state.mutes.finish(finished)

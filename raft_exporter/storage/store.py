@@ -1,4 +1,7 @@
-"""Keeps members, overrides and events across a restart."""
+"""Decides when the sidecar reads and writes its database, and keeps a slow or broken disk from stopping it.
+
+Writes are rare, because the node's Raft log needs the disk's bandwidth. ``database.py`` has the SQL.
+"""
 
 from __future__ import annotations
 
@@ -25,15 +28,19 @@ from raft_exporter.storage.events import Entry
 _log = logging.getLogger(__name__)
 
 MAX_EVENTS: Final = 2000
-"""Events that are kept in memory, for the API and while the database can't be written."""
+"""How many events are kept in memory, for the API, and while the database can't be written."""
 
 _SAVE_SECONDS: Final = 300.0
-"""Interval of writes while no event occurs."""
+"""Seconds between two writes of the database while no event occurs."""
 
 _EXTEND_SECONDS: Final = 8.0
-"""Interval at which it records that writes still work. That dates a power failure of all hosts."""
+"""Seconds between two updates of the stored time until which the cluster's writes have worked.
+
+After a power failure of all hosts, that time shows when the outage began.
+"""
 
 _RETRY_SECONDS: Final = 30.0
+"""Seconds until the next attempt after a failed write."""
 
 _TIMEOUT: Final = 5.0
 """Seconds that the start of the sidecar and a new override wait for the disk."""
@@ -56,7 +63,7 @@ class Store:
         wall: Callable[[], float],
     ) -> None:
         self.errors = 0
-        """Failed reads and writes, unusable files and starts with unreadable rows."""
+        """Counts failed reads and writes, unusable files, and starts with unreadable rows."""
         self._config = config
         self._current = current
         self._restore = restore
@@ -67,7 +74,10 @@ class Store:
         self.error = ""
         """Why the latest write failed, or an empty text."""
         self._offset = math.inf
-        """The Unix time minus the time of the event loop, for the age of events."""
+        """Added to the event loop's time, this gives the Unix time by which events age.
+
+        It is fixed when the database is loaded, so that a clock that jumps ahead deletes no events.
+        """
         self._changed = asyncio.Event()
         self._waiting: list[asyncio.Future[bool]] = []
         self._tasks = Tasks()
@@ -112,7 +122,7 @@ class Store:
                 each.set_result(saved)
 
     async def _until_due(self, path: Path) -> None:
-        """Wait until everything must be written."""
+        """Wait until a complete write is due. Meanwhile, keep the end of the last write period up to date."""
         loop = asyncio.get_running_loop()
         due = loop.time() + (_RETRY_SECONDS if self.error else _SAVE_SECONDS)
         while True:
@@ -123,7 +133,7 @@ class Store:
                 return
 
     async def _extend_writes(self, path: Path) -> bool:
-        """Store the new end of the last period. Return False if that needs a complete write."""
+        """Store the new end of the last write period. Return False if a complete write is needed instead."""
         if self.error:
             return True
         try:

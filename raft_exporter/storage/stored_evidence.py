@@ -1,6 +1,6 @@
-"""Reads the evidence in a database that the first release has written.
+"""Reads the evidence that the first release stored in its database, so that ``rehearse`` can replay it.
 
-Each row is a block of records. A block with ``seed`` has the records with which a replay can begin.
+Each row is a block of records. A replay can begin only at a block that is marked as ``seed``.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ class StoredEvidence:
         self._path = path
         self.damaged = 0
         self.cut_off = 0
-        """Blocks after a missing one, or before the first seed."""
+        """The number of blocks that can't be replayed, after a missing block or before the first seed."""
 
     def records(self) -> Iterator[Record]:
         """Yield the records of each run of the sidecar, in order. StoreError if the file can't be read."""
