@@ -1,4 +1,4 @@
-"""Threads that do not delay the end of the process.
+"""Runs blocking calls, such as name lookups and file reads, in threads that do not delay the process's exit.
 
 asyncio and the interpreter wait for all threads of an ordinary executor before the process ends. A name
 lookup can take half a minute if the name server does not answer. A read can take longer if the disk hangs.

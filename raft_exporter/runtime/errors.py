@@ -60,7 +60,7 @@ class NodeError(_CountedError):
 
 
 class RedirectError(NodeError):
-    """The node sends its client to ``location``, which can be empty."""
+    """The node's API answered with a redirect to ``location``, which can be empty."""
 
     def __init__(self, message: str, location: str) -> None:
         self.location = location
@@ -87,7 +87,7 @@ class ClientError(RaftExporterError):
 
 
 class UnknownMemberError(ClientError):
-    """A name fits no member or several, and the sidecar knows the members. A retry does not help."""
+    """A name that the user gave matches no member, or several. A retry does not help."""
 
 
 class StoreError(RaftExporterError):
@@ -107,7 +107,7 @@ class SetupError(RaftExporterError):
 
 
 class TlsFilesError(SetupError):
-    """A CA or a client certificate is missing, or does not work. ``file`` is the name of its copy."""
+    """A CA or a client certificate is missing, or does not work. ``file`` names the sidecar's copy of it."""
 
     def __init__(self, message: str, file: str) -> None:
         self.file = file

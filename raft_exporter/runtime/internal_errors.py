@@ -1,4 +1,7 @@
-"""Counts the bugs that the sidecar survives. The alert for them depends on no other part."""
+"""Counts the unexpected exceptions that the sidecar survives.
+
+The alert for internal errors reads only this counter, so it fires even if the bug stops the health checks.
+"""
 
 from __future__ import annotations
 

@@ -8,7 +8,7 @@ from itertools import takewhile
 from typing import Final, NamedTuple, Self
 
 BURST: Final = 100
-"""The lines of one message in a window. Thirty members that fail and recover cause ninety."""
+"""How often one message is logged per window. Thirty members that fail and recover need 90 lines."""
 
 WINDOW: Final = 60.0
 """The length of a window in seconds."""
@@ -17,7 +17,7 @@ KINDS: Final = 256
 """The number of different messages that are counted separately. This program has about fifty."""
 
 _FAULT: Final = 200
-"""The length of the error text that distinguishes messages."""
+"""How many characters of an error's text are compared to tell two messages apart."""
 
 
 class LogKey(NamedTuple):
@@ -30,7 +30,10 @@ class LogKey(NamedTuple):
 
     @classmethod
     def of(cls, record: logging.LogRecord) -> Self:
-        """Return the message of a record. For an error, this includes the text of the error."""
+        """Return the key of a log record.
+
+        At the level ERROR, the key includes the exception or the error text.
+        """
         level = min(max(record.levelno // 10 * 10, logging.DEBUG), logging.ERROR)
         # asyncio adds details of the task on further lines. They are different for each task.
         text = str(record.msg).partition("\n")[0]
@@ -46,9 +49,9 @@ class Repeated(NamedTuple):
 
 
 class LogRate:
-    """Allows each message ``burst`` times per window. A window starts with the first message.
+    """Allows each message ``burst`` times per window. A message's window starts when it is first logged.
 
-    At most ``kinds`` windows are open. All further messages of a level share one window.
+    At most ``kinds`` messages have a window of their own. All further messages share one window per level.
     """
 
     def __init__(self, burst: int = BURST, window: float = WINDOW, kinds: int = KINDS) -> None:

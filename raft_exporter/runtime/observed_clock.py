@@ -1,4 +1,7 @@
-"""The observed clock: time without the pauses of the sidecar itself."""
+"""The observed clock: time without the pauses of the sidecar itself.
+
+Every ``now`` in ``cluster`` and ``health`` is a time of this clock.
+"""
 
 from __future__ import annotations
 
@@ -6,8 +9,9 @@ from __future__ import annotations
 class ObservedClock:
     """A monotonic clock that advances at most ``limit`` seconds between two ticks.
 
-    If the sidecar or its host was paused, it could not receive anything. That time must not count against the
-    members. The observed time never runs backwards and never faster than the real time.
+    While the sidecar or its host is paused, it can't receive anything, and that time must not count against
+    the members. For example, with a limit of 1 s, a pause of 30 s advances this clock by 1 s. The observed
+    time never runs backwards, and never faster than the real time.
     """
 
     __slots__ = ("_observed", "_ticked_at", "limit")

@@ -11,7 +11,10 @@ _MAX_BYTES: Final = 16 * 1024
 
 
 def place(path: str) -> str:
-    """Format the path of a secret's file for a message. A relative path may be the secret itself."""
+    """Return the path of a secret's file for a message.
+
+    A relative path is hidden, because the user may have entered the secret itself in its place.
+    """
     return path if path.startswith("/") else f"a relative path of {len(path)} characters"
 
 

@@ -18,7 +18,10 @@ _DIRECTORY: Final = "/etc/ssl/certs"
 
 
 def system_cas() -> str | None:
-    """Return the file of CAs that OpenSSL uses, or None. requests would use a list of its own."""
+    """Return the file of CAs that OpenSSL uses, or None.
+
+    Pass it to the library requests, which otherwise uses its own list of CAs.
+    """
     return ssl.get_default_verify_paths().cafile
 
 

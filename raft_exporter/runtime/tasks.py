@@ -1,4 +1,4 @@
-"""Starts all background tasks of the sidecar. No task ends with an error that is not logged."""
+"""Starts all background tasks of the sidecar, and logs each unexpected exception in them."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _log = logging.getLogger(__name__)
 
 _RESTART_SECONDS: Final = 1.0
 _QUIET_SECONDS: Final = 60.0
-"""Time in which the same error of a task is not logged again."""
+"""Seconds for which a task's repeated error is not logged again."""
 
 _T = TypeVar("_T")
 

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 _NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
 _DISCARD: Final = 9
-"""Any UDP port: nothing is sent there."""
+"""An arbitrary UDP port for finding the route to an address. No packet is sent to it."""
 
 
 def is_this_host(host: str) -> bool:
@@ -40,7 +40,10 @@ def is_local_url(url: str) -> bool:
 
 @lru_cache(maxsize=8)
 def short_name_at(host: str) -> str:
-    """Return the name of this host without its domain. Empty if ``host`` is loopback, or a foreign IP."""
+    """Return this machine's host name without its domain, as the name of a node whose address has ``host``.
+
+    Return an empty text if ``host`` is a loopback address, or the IP address of another machine.
+    """
     name = socket.gethostname().partition(".")[0]
     try:
         is_here = not ipaddress.ip_address(host).is_loopback and is_this_host(host)

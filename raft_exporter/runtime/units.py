@@ -11,7 +11,10 @@ _NAME: Final = "raft-exporter"
 
 
 class Unit(NamedTuple):
-    """raft-exporter.service, a copy of it, or an instance of the template. ``name`` has no suffix."""
+    """A sidecar's systemd unit: raft-exporter.service, a copy of it, or an instance of the template.
+
+    ``name`` is the unit's name without ``.service``.
+    """
 
     name: str
 
@@ -46,7 +49,7 @@ PLAIN: Final = Unit(_NAME)
 
 
 def units() -> list[Unit]:
-    """Return the units that run or are enabled. So a sidecar that has stopped still counts."""
+    """Return the sidecars' units on this host that run or are enabled, so a stopped sidecar is included."""
     running = {path.name for path in ROOT.glob(f"run/{_NAME}*/") if path.is_dir()}
     enabled = {link.stem for link in ROOT.glob(f"etc/systemd/system/*.wants/{_NAME}*.service")}
     return sorted(map(Unit, running | enabled))

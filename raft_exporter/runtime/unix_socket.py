@@ -1,4 +1,4 @@
-"""Functions for Unix sockets."""
+"""Binds and connects Unix sockets, and finds the URL at which commands reach the sidecar on this host."""
 
 from __future__ import annotations
 
@@ -14,7 +14,10 @@ SOCKET: Final = "/run/raft-exporter/sidecar.sock"
 """The default socket of a sidecar, for commands on the same host."""
 LOCAL_URL: Final = "http://127.0.0.1:19641"
 _OWN_FOLDER: Final = "/tmp/raft-exporter-{}"  # noqa: S108  # nosec B108 - own_folder checks its owner
-"""It does not depend on the environment, because the observer has to find it too."""
+"""The directory for a user's sockets, by user id, if ``/run`` is not writable.
+
+The path does not depend on the environment, because the observer has to find it too.
+"""
 
 
 def bind(path: Path, kind: socket.SocketKind = socket.SOCK_STREAM, *, mode: int = 0o660) -> socket.socket:
@@ -62,7 +65,7 @@ def connect(path: str, timeout: float = 1.0) -> socket.socket:
 
 
 def fault() -> OSError | None:
-    """Return the error that this user gets for the default socket, or None."""
+    """Return the error with which connecting to the default socket fails for this user. None if it works."""
     try:
         connect(SOCKET).close()
     except OSError as error:
@@ -76,5 +79,5 @@ def local_url() -> str:
 
 
 def sidecar_at(url: str) -> str:
-    """Return how an error names a sidecar. It shows only a URL that the user has chosen."""
+    """Return how an error message names the sidecar at ``url``. A default URL is not shown."""
     return "the sidecar on this host" if url in {LOCAL_URL, f"unix:{SOCKET}"} else f"the sidecar at {url}"

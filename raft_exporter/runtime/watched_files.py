@@ -34,8 +34,9 @@ def _state(path: str | Path) -> tuple[int, int, int] | None:
 class WatchedFiles(Generic[T]):
     """A value that ``make`` reads from files, such as secrets or a TLS context. ``key`` names it in the log.
 
-    If the files change and the new version can't be used, the previous value stays in use: files that are
-    replaced one after the other do not match for a moment. An error of the first ``make`` is raised.
+    If the files change and the new version can't be used, the previous value stays in use. For example, a
+    certificate and its key do not match for a moment while they are replaced one after the other. Only the
+    constructor and :meth:`refresh` raise the error of ``make``.
     """
 
     def __init__(self, key: str, paths: Sequence[str | None], make: Callable[[], T]) -> None:
