@@ -196,7 +196,8 @@ class StatusLost(Struct, frozen=True, tag=True):
 class ServerOpinion(Struct, frozen=True, tag=True):
     """What the node's server reports besides its Raft status, such as its gossip and its autopilot's view.
 
-    The health checks read this record. It never changes a member's detected state.
+    The server's opinion about a member can raise a health check, but never changes that member's detected
+    state.
     """
 
     cluster_id: str = ""
@@ -240,7 +241,7 @@ class ServerOpinion(Struct, frozen=True, tag=True):
 class Configuration(Struct, frozen=True, tag=True):
     """The latest Raft configuration of the node. ``index`` is its log index, None if unknown.
 
-    ``needs_leader``: the node can report it only while there is a leader.
+    ``needs_leader`` means that the source can report the configuration only while there is a leader.
     """
 
     servers: tuple[Server, ...]

@@ -349,12 +349,10 @@ class Facts:
 
     @cached_property
     def is_silent_for_leader(self) -> bool:
-        """Whether a member without a port has not answered the leader's heartbeats for ``gone_after``.
+        """Whether a member without a port has been silent for ``gone_after``, although it is sent heartbeats.
 
-        No sidecar may have had any other contact with the member in that time either.
-
-        One reporter is enough: only the leader contacts such a member, and a leader that is cut off steps
-        down.
+        The leader's sidecar alone can confirm that: only the leader contacts such a member, and a leader that
+        is cut off steps down.
         """
         e, limit = self.evidence, self._limits.gone_after
         asked = NEVER < e.awaited_since <= self._now - limit or e.silent_reporters > 0

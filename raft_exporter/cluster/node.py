@@ -24,8 +24,8 @@ _MIN_PAUSE: Final = 3.0
 """Seconds for which a signal of the node must be missing before that counts as evidence.
 
 This applies to the signs of the main loop, the contact with the leader, and the API and telemetry of an ended
-process. The limit for the main loop grows with a long HeartbeatTimeout, because an idle leader can pause for
-half of it.
+process. With a long HeartbeatTimeout, an idle main loop pauses for longer, so its limit grows: see
+:meth:`Node.main_loop_stopped`.
 """
 _SAMPLE_VALID: Final = 15.0
 """Seconds for which the latest samples of a timer stay valid, so that the next scrape gets them."""

@@ -553,8 +553,8 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            # A removed server has an old configuration. So only its mutes count, and that it knows of its
-            # removal.
+            # A removed server reports on an old configuration. Use only its mutes, and whether it knows that
+            # it was removed.
             self.mutes.take(report, self.expected, now)
             if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
                 reporter.knew_removal_at = now

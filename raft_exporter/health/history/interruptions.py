@@ -50,7 +50,8 @@ class Interruptions:
     def update(self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER) -> None:
         """Record whether writes are interrupted at the observed time ``now``.
 
-        ``since`` is the start of the present interruption, or None without one. ``voters`` is their number.
+        ``since`` is the start of the present interruption, or None without one. ``voters`` is the number of
+        voters in the cluster.
 
         ``paged_at`` is when a different check last paged for an outage. Interruptions that began before then
         raise no second page, because that would outlast the first one, and arrive after the repair. For

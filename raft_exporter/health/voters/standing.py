@@ -71,9 +71,9 @@ class Voter(Struct, frozen=True):
 
     @property
     def is_unknown(self) -> bool:
-        """Whether it is unknown if the voter works at all.
+        """Whether nothing shows that the voter works or has failed.
 
-        One whose log alone is unknown still confirms writes.
+        This is false if only its log is unknown, because such a voter still confirms writes.
         """
         return self.standing is Standing.UNKNOWN and not self.takes_part
 
