@@ -1,7 +1,15 @@
-"""How long each member that has stopped is away. For ``cluster.restart_time``, its problems do not notify.
+"""Tracks how long each stopped member has been away, and whether its problems must notify yet.
 
-Over the network, a stop looks like a crash. A server that is back in time needed no action either way.
-The time restarts after an outage that has surely paged.
+Over the network, a planned stop looks like a crash. So each member that stops gets the same time to return,
+``cluster.restart_time``, and its problems send no notification during that time. A server that is back in
+time needed no action either way.
+
+For example, with a restart time of 120 s, n3 is rebooted and is back after 90 s. ``quorum_at_risk`` fires and
+is shown, but does not page. After an outage that has surely paged, the time starts again for the members that
+are still away.
+
+The pipeline updates :class:`Absences` after the checks. The waits go into this sidecar's report, and
+``alerts/notifications.py`` adds them to the problems.
 """
 
 from __future__ import annotations
@@ -22,52 +30,79 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.standing import Absence
 
 _SETTLED: Final = 20.0
-"""Seconds for which an absence outlasts the return of its member. Its problems end within this time."""
+"""Seconds for which an absence is remembered after its member is back.
+
+The problems that the absence has caused end within this time, and must keep waiting until then.
+"""
 FIRST_REPORTS: Final = 10.0
-"""Seconds in which a new sidecar learns from the others what it has missed."""
+"""Seconds that a new sidecar needs to learn from the others' reports what happened before its start."""
 _STOPPING: Final = 10.0
-"""Seconds for which a server that shuts down can look hung. A hang by itself pages later anyway."""
+"""Seconds for which a missing voter may only be shutting down, although it looks hung.
+
+A hung server gets no restart time. So a problem about missing voters waits this long, to see whether the
+process ends. That does not delay the page for a real hang, which comes later anyway.
+"""
 _IN_TRANSIT: Final = 2.0
-"""Seconds by which a reported absence must be older to replace a known one. Each report adds its delay."""
+"""Seconds by which a reported start of an absence must be earlier than the known start to replace it.
+
+Each report adds its own delay to the age that it passes on, so a smaller difference means nothing.
+"""
 
 
 class _Clock(Struct):
+    """The times of one member's absence, as observed times."""
+
     began: float | None
-    """None: the member was already away when this sidecar started."""
+    """When the member stopped. None if it was already away when this sidecar started."""
     away_at: float
-    """The last time at which it was not back."""
+    """The last time at which the member was still away, or had not caught up."""
 
 
 class Absences:
-    """The absences that this sidecar has seen, or has learned from the reports."""
+    """Tracks which members are away and since when, and computes how long their problems wait.
+
+    The sidecar observes an absence itself, or learns of it from the reports. If they disagree about its
+    start, the earliest start wins.
+    """
 
     def __init__(self) -> None:
         self._clocks: dict[str, _Clock] = {}
         self._seen_back: set[str] = set()
+        """The members that this sidecar has seen working. Only for these can it tell when they stopped."""
         self._notify_at: dict[str, float] = {}
-        """When the wait of each member ends, if a restart explains its state."""
+        """When the restart time of each absent member ends. ``NEVER`` for a member that gets no wait."""
         self._stopping_until: dict[str, float] = {}
-        """Until when each missing voter may only be shutting down."""
+        """For each missing voter, the time until which it may only be shutting down (``_STOPPING``)."""
         self._voters: set[str] = set()
         """The voters of the Raft configuration."""
         self._remaining: set[str] = set()
         """The voters that are not missing."""
         self._vacant: set[str] = set()
-        """The voters that have left, and are not replaced."""
+        """The voters that have left the cluster, and have no replacement yet."""
         self._unnamed_until = NEVER
-        """When the wait of this node ends, if it is sealed or starting, and has not reported its id yet."""
+        """When this node's restart time ends, while its id is unknown because it is sealed or starting."""
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
-        """The problems that have fired without a wait. A restart of their member does not silence them."""
+        """The firing problems whose wait is over, or that never had one, each with its members.
+
+        Such a problem never waits again. Otherwise, restarting a hung server would resolve its page.
+        """
         self._overdue: set[str] = set()
-        """The members that have notified, and are not back. An outage gives them no new time."""
+        """The members whose absence has notified, and that are not back. An outage gives them no new time."""
         self.returned: set[str] = set()
         """The members that have just come back. Their sidecars may still be starting."""
         self._outage = OutageWatch()
         self._introduced_at: float | None = None
-        """When another sidecar first told this one who its node is. In an outage, no sidecar may know."""
+        """When another sidecar first told this one the id of its node. None until then.
+
+        During an outage, it is possible that no sidecar knows that id.
+        """
 
     def update(self, seen: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
-        """Follow the members. ``firing`` are the problems of this sidecar, ``fired`` those of its ledger."""
+        """Update the absence and the wait of each member.
+
+        ``firing`` are the problems that this sidecar has found itself. ``fired`` are the problems in its
+        ledger, which show whether there is an outage.
+        """
         now, expected = seen.now, seen.state.expected
         self._seen_back &= expected
         self._overdue &= expected
@@ -93,25 +128,30 @@ class Absences:
         self._note_notifying([each for each in firing.values() if not self.wait_of(each, now)], now)
 
     def waiting(self, now: float) -> dict[str, float]:
-        """Return the members that wait, each with the seconds that are left."""
+        """Return the members that are within their restart time, each with the seconds that are left."""
         return {peer: at - now for peer, at in self._notify_at.items() if at > now}
 
     def wait_of(self, problem: Problem, now: float) -> float:
-        """Return the seconds until a problem notifies.
+        """Return the seconds for which a problem still waits for a restart before it notifies.
 
-        It waits while all its members wait. ``quorum_at_risk`` also waits while enough of them wait.
+        A problem waits while all its members are within their restart time. ``quorum_at_risk`` also waits if
+        the return of only those members that are still in time would restore the failure tolerance.
+
+        For example, n1 of five voters is dead, and n2 is rebooted. The page waits for n2, although the
+        restart time of n1 is long over.
         """
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
-        # The failure of one voter can follow the absence of another, and then has had no time of its own.
+        # A problem about the voters can already be firing for one voter when a second one begins to shut
+        # down. The second voter then has no restart time yet, so ``_stopping_until`` bridges that moment.
         until = self._stopping_until | self._notify_at if check.about_voters else self._notify_at
         ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
         enough_until = self._enough_until(ends) if check is QUORUM_AT_RISK else NEVER
         return max(min(ends.values(), default=now), enough_until, now) - now
 
     def report(self, now: float) -> tuple[ReportedAbsence, ...]:
-        """Return the absences of known age, for the other sidecars."""
+        """Return the absences for this sidecar's report. An absence whose start is unknown is left out."""
         return tuple(
             ReportedAbsence(peer, max(now - clock.began, 0.0), max(now - clock.away_at, 0.0))
             for peer, clock in self._clocks.items()
@@ -119,16 +159,23 @@ class Absences:
         )
 
     def _update_waits(self, seen: CheckInput) -> None:
+        """Compute when each member's restart time ends. The time starts again while an outage pages."""
         for peer, clock in self._clocks.items() if self._outage.paged_at == seen.now else ():
             if self._is_in_time(seen, peer, clock.began):
                 clock.began = seen.now
         before, own = self._notify_at, seen.state.node.id or ""
         self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
         if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
-            self._notify_at[own] = before[own]  # no other sidecar ends the wait of this node's problems
+            # This sidecar may be cut off. No other sidecar can then end the wait of this node's problems, so
+            # the suspected outage must not extend that wait.
+            self._notify_at[own] = before[own]
 
     def _is_in_time(self, seen: CheckInput, peer: str, began: float | None) -> bool:
-        """Return whether nothing shows that a member had used up its restart time before the outage."""
+        """Return whether a member still had restart time left when the last outage began.
+
+        ``began`` is the start of its absence, or None if that is unknown. The member counts as in time unless
+        there is evidence that its absence is older.
+        """
         if peer in self._overdue:
             return False
         if began is not None:
@@ -138,13 +185,18 @@ class Absences:
         return member is not None and member.detected.since > long_ago
 
     def _update_unnamed(self, seen: CheckInput) -> None:
+        """Set the wait of a node without an id, counted from the sidecar's start or ``_introduced_at``."""
         if self._introduced_at is None and seen.sidecar.introduction.id:
             self._introduced_at = seen.now
         began = seen.state.started_at if self._introduced_at is None else self._introduced_at
         self._unnamed_until = began + seen.sidecar.restart_time if _is_new(seen) else NEVER
 
     def _note_notifying(self, problems: Collection[Problem], now: float) -> None:
-        """Take the problems without a wait. The page of an outage covers those that begin during it."""
+        """Remember which problems notify, and which members are overdue.
+
+        ``problems`` are the firing problems that do not wait. During an outage or a cold start, none is
+        added: the page of the outage inhibits their alerts, so they have not notified.
+        """
         identities = set(map(_identity, problems))
         if self._outage.seen_at == now or self._outage.is_cold_start:
             self._notifying &= identities
@@ -157,7 +209,11 @@ class Absences:
             }
 
     def _enough_until(self, missing: Mapping[str, float]) -> float:
-        """Return the time until which enough missing voters wait to restore the failure tolerance."""
+        """Return until when enough absent voters are in time that their return would restore the tolerance.
+
+        ``missing`` has the end of each missing voter's wait. The voters are added back one by one, the latest
+        end first, until the cluster could lose a voter again. ``NEVER`` if all of them are not enough.
+        """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
         if len(working) > majority(len(voters)):  # the seat is filled, and the problem is about to end
@@ -170,6 +226,7 @@ class Absences:
         return NEVER
 
     def _follow(self, seen: CheckInput, peer: str) -> None:
+        """Start or continue the clock of a member that is away, or note that the member is back."""
         if not _is_out(seen, peer) and is_back(seen, peer):
             self._seen_back.add(peer)
             self._overdue.discard(peer)
@@ -179,19 +236,25 @@ class Absences:
             self._clocks[peer] = _Clock(self._beginning(seen, peer), seen.now)
 
     def _beginning(self, seen: CheckInput, peer: str) -> float | None:
-        """A sidecar that was isolated, or did not know the members, finds an absence after the outage."""
+        """Return the time from which the restart time of a newly found absence counts. None if unknown.
+
+        Usually, that is when the member stopped. But a sidecar that was isolated, or did not know the
+        members, finds an absence only after the outage. The time then counts from the end of that outage.
+        """
         stopped_at, outage_at = self._stopped_at(seen, peer), self._outage.seen_at
         if outage_at == NEVER or not self._is_in_time(seen, peer, None):
             return stopped_at
         return outage_at if stopped_at is None else max(stopped_at, self._outage.paged_at)
 
     def _stopped_at(self, seen: CheckInput, peer: str) -> float | None:
+        """Return when a member stopped. None if this sidecar has never seen it work, and it is not new."""
         member = seen.state.members.get(peer)
         if peer not in self._seen_back:
             return seen.now if member and member.grace_until > seen.now else None
         return seen.now if member is None else seen.now - member.without_contact(seen.now)
 
     def _adopt(self, row: ReportedAbsence, at: float) -> None:
+        """Merge an absence from a report that was written at the observed time ``at``."""
         began, away_at = at - row.age, at - row.back_for
         clock = self._clocks.setdefault(row.peer, _Clock(began, away_at))
         clock.away_at = max(clock.away_at, away_at)
@@ -209,13 +272,19 @@ def _is_new(seen: CheckInput) -> bool:
 
 
 def _is_out(seen: CheckInput, peer: str) -> bool:
-    """Return whether a server's seat is vacant, or it is this node and cut off. It can still be online."""
+    """Return whether a server has left a vacant seat, or is this node and is isolated.
+
+    Both count as away, although the state of the member can be ``online``.
+    """
     state = seen.state
     return peer in state.roster.vacancies or (peer == state.node.id and state.isolated)
 
 
 def _has_stopped(seen: CheckInput, peer: str) -> bool:
-    """Return whether a member is down, unreachable, sealed or new, or has left. A hung one still runs."""
+    """Return whether a member is down, unreachable, sealed or new, or has left the cluster.
+
+    A hung member has not stopped: its process still runs, so no restart explains its state.
+    """
     state = seen.state
     if _is_out(seen, peer):
         return not (peer in state.members and state.members[peer].hangs)
@@ -226,11 +295,13 @@ def _has_stopped(seen: CheckInput, peer: str) -> bool:
 
 
 def _may_wait(seen: CheckInput, peer: str) -> bool:
+    """Return whether a member can get the restart time. A full disk or a crash loop is not a restart."""
     is_no_restart = peer in seen.faults.full_disk or seen.absent.get(peer) is Absence.REPEATED
     return bool(seen.sidecar.restart_time) and not is_no_restart
 
 
 def _notify_at(seen: CheckInput, peer: str, clock: _Clock) -> float:
+    """Return when a member's wait ends. An absence of unknown age waits only for the first reports."""
     if not _may_wait(seen, peer):
         return NEVER
     if clock.began is None:

@@ -1,8 +1,14 @@
-"""A maintenance: its reservation, what it mutes, and its end. It starts as an override with ``until_online``.
+"""Decides which member may restart next, what its maintenance mutes, and when that maintenance ends.
 
-The reservation needs no shared token, and no clocks that agree. Each sidecar names one member with an
-override, and keeps it. The member that most voters' sidecars name has the reservation. Two majorities have a
-sidecar in common, so two members never have it at the same time.
+A maintenance is an override with ``until_online``. It reserves the next restart for one member, mutes the
+problems that a restart causes, and ends by itself when the member has restarted and caught up.
+
+The reservation is a vote, so it needs neither a shared token nor synchronized clocks. Each sidecar names one
+of the members that have an override in its report, and keeps naming it. A member has the reservation if the
+sidecars of a majority of the voters name it. Any two majorities share a sidecar, so two members never have
+the reservation at the same time.
+
+The restart advice reads the reservation, and ``alerts/notifications.py`` reads the mutes.
 """
 
 from __future__ import annotations
@@ -23,10 +29,13 @@ from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.problems.problem import Problem
 
 _SETTLED: Final = 20.0
-"""Seconds, besides a HeartbeatTimeout, until Prometheus has scraped the end of a problem at all sidecars."""
+"""Seconds, plus one HeartbeatTimeout, for which a member must be back before its maintenance ends.
+
+Within this time, Prometheus scrapes the end of the member's problems at all sidecars.
+"""
 
 _Identity: TypeAlias = tuple[str, float]
-"""The member and the ``set_at`` of an override. They are the same at all sidecars."""
+"""Identifies one override at all sidecars: the id of its member, and its ``set_at``."""
 
 
 class _Start(NamedTuple):
@@ -45,14 +54,21 @@ def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
 
 
 def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
-    """Return the overrides of this sidecar, and those that only others have, even if they do not answer."""
+    """Return the overrides of this sidecar, and the mutes: overrides that only other sidecars have.
+
+    A mute counts even while the sidecar that has the override does not answer.
+    """
     overrides = (*own_overrides(state), *(mute.override for mute in state.mutes.active(now)))
     expected = state.expected
     return [override for override in overrides if override.peer in expected]
 
 
 def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
-    """Return the members whose overrides apply to a problem. A maintenance covers what a restart causes."""
+    """Return the members whose overrides can mute this kind of problem.
+
+    An ordinary override applies to any problem. A maintenance applies only to a problem that a restart can
+    cause, and that does not block writes.
+    """
     is_expected = problem.check.caused_by_restart and problem.blocks_writes is False
     return {override.peer for override in overrides if is_expected or not override.until_online}
 
@@ -62,17 +78,21 @@ class Maintenance:
 
     def __init__(self) -> None:
         self.reserved = ""
+        """The member that this sidecar names for the next restart. Empty if it names none."""
         self.finished: set[_Identity] = set()
         """The maintenances whose member has restarted and caught up."""
         self._starts: dict[_Identity, _Start] = {}
         self._away_at: dict[_Identity, float] = {}
-        """When a member that has restarted was last down or behind."""
+        """For each maintenance whose restart has begun: when its member was last down or behind."""
         self._requested_at: dict[_Identity, float] = {}
         """When each recent override was last known to be active."""
 
     @property
     def restarted(self) -> tuple[_Identity, ...]:
-        """The maintenances whose restart has begun. After a reboot, the member's sidecar can't know that."""
+        """The maintenances whose restart has begun, for this sidecar's report.
+
+        After a reboot, the member's own sidecar is new, and learns of the restart from these reports.
+        """
         return tuple(self._away_at)
 
     def update(self, seen: CheckInput) -> None:
@@ -96,7 +116,7 @@ class Maintenance:
         self._reserve(state, now)
 
     def waiting(self, state: ClusterState, now: float) -> list[str]:
-        """Return the members with an override at any sidecar, the oldest one first."""
+        """Return the members that have an override at any sidecar, the one with the oldest override first."""
         requests = self._requests(state, _active(state, now))
         ordered = sorted(requests, key=lambda override: (override.set_at, override.peer))
         return list(dict.fromkeys(override.peer for override in ordered))
@@ -110,10 +130,11 @@ class Maintenance:
         }
 
     def _requests(self, state: ClusterState, active: Iterable[ReportedOverride]) -> list[ReportedOverride]:
-        """Return the overrides that ask for the reservation.
+        """Return the overrides that compete for the reservation: the ``active`` ones, and some late ones.
 
-        A shared override expires early here if its sidecar's clock is behind. While that sidecar's report is
-        late, the override counts for up to ``CLOCK_DIFFERENCE`` more.
+        If the clock of the host that set a shared override is behind, this sidecar's copy expires too early.
+        Normally, that host's report keeps the override active here. While that report is late, the override
+        counts for up to ``CLOCK_DIFFERENCE`` more seconds.
         """
         late = (
             override
@@ -123,7 +144,11 @@ class Maintenance:
         return [override for override in (*active, *late) if override.peer in state.members]
 
     def _reserve(self, state: ClusterState, now: float) -> None:
-        """Name a member if none is named, or if the named one can't get a majority."""
+        """Choose the member that this sidecar names for the next restart.
+
+        The sidecar keeps its choice while that member can still get a majority. Otherwise, it takes the
+        member that most sidecars name, and in a tie the one with the oldest override.
+        """
         waiting = self.waiting(state, now)
         if self.reserved not in waiting:
             self.reserved = ""
@@ -131,14 +156,16 @@ class Maintenance:
             return
         named = Counter(peer for peer in self._choices(state, now).values() if peer in waiting)
         voters = len(state.members.voters)
+        # So few sidecars name another member that the present choice can still get a majority.
         if self.reserved and named.total() - named[self.reserved] <= voters - majority(voters):
             return
-        # The wait lets requests of the same moment reach all sidecars, so that they choose the same one.
+        # If no sidecar has chosen yet, wait until overrides that were set at the same moment have reached all
+        # sidecars. They then choose the same member.
         if named or now - min(self._starts.values()).at >= state.thresholds.suspect_after:
             self.reserved = max(waiting, key=lambda peer: named[peer])
 
     def _choices(self, state: ClusterState, now: float) -> dict[str, str | None]:
-        """Return the member that the sidecar of each voter names. None: it accepts any member."""
+        """Return the member that each voter's sidecar names. None: that sidecar accepts any member."""
         reports = state.reports.credible(state.thresholds, now)
         choices = {peer: received.assessment.reserved for peer, received in reports.items()}
         choices[state.node.id or ""] = self.reserved
@@ -155,15 +182,21 @@ def _active(state: ClusterState, now: float) -> list[ReportedOverride]:
 
 
 def _shared(reports: Iterable[ReceivedReport]) -> Iterator[ReportedOverride]:
+    """Yield the overrides in the reports of sidecars that share their overrides, and so report no mutes."""
     sharing = (received for received in reports if not received.report.muted)
     return (override for received in sharing for override in received.assessment.overrides)
 
 
 def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) -> bool:
-    """Return whether anything shows a restart. Lost packets alone do not, and neither does a new sidecar."""
+    """Return whether there is evidence that the member of a maintenance has begun its restart.
+
+    Timed-out probes alone are not enough, because packets can be lost. A new sidecar beside the member is not
+    enough either. Both together count as a reboot.
+    """
     state, member = seen.state, seen.state.members[override.peer]
     if member.detected.state in DOWN or member.failed_since(start.at):
         return True
+    # For this sidecar's own node: its host has booted since the override was set, or its API port is closed.
     if member is state.own and (
         seen.sidecar.booted_at > override.set_at or state.node.closed_since is not None
     ):
@@ -189,6 +222,7 @@ def is_back(seen: CheckInput, peer: str) -> bool:
 
 
 def _timeouts(member: Member) -> int:
+    """Return how many probes of a member have timed out. Requests to its sidecar do not count."""
     return sum(
         record.failures[Outcome.TIMEOUT]
         for kind, record in member.probes.items()

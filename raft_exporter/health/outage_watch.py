@@ -1,4 +1,8 @@
-"""When this sidecar last saw an outage. The restart time of the absent voters begins after a page."""
+"""Records when this sidecar last saw an outage, and whether that outage has paged.
+
+``absences.py`` needs these times: after an outage that has paged, the voters that are still away get a new
+restart time. The input is the problems in the ledger.
+"""
 
 from __future__ import annotations
 
@@ -12,11 +16,19 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.problem import Phase, Problem
 
 _SURELY_SCRAPED: Final = 65.0
-"""Seconds for the slowest scrape and an evaluation. A proven outage is exported for that long anyway."""
+"""Seconds after which an outage that this sidecar only suspects counts as having paged.
+
+The slowest scrape (60 s) and one evaluation of the rules (5 s) can miss a shorter suspicion. A proven outage
+needs no such wait, because its alert is exported for long enough anyway.
+"""
 
 
 class OutageWatch:
-    """It needs no proof: a sidecar that has seen the cluster work reports an older absence, which wins."""
+    """Records the times of the last outage, whether it was proven or only suspected.
+
+    A wrong suspicion, as at a sidecar that is cut off, delays no page. The sidecars that have seen the
+    cluster work report an earlier start of each absence, and the earliest start wins.
+    """
 
     def __init__(self) -> None:
         self.began_at = self.seen_at = self.paged_at = NEVER
@@ -25,16 +37,23 @@ class OutageWatch:
         self.is_suspected = False
         """Whether only this sidecar sees an outage at present. It may be cut off."""
         self.is_cold_start = False
-        """Whether this sidecar has not seen a leader yet, and its server was down, sealed or without one."""
+        """Whether this sidecar may have started during an outage.
+
+        It has not seen a leader yet, and its server has been down, sealed or without a leader.
+        """
         self._has_seen_leader = False
 
     def update(self, seen: CheckInput, fired: Collection[Problem]) -> None:
-        """Take the agreed and the suspected problems of the last verdict. A muted outage does not count."""
+        """Update the times from ``fired``, the agreed and the suspected problems of the last verdict.
+
+        A muted outage does not count, because it does not page.
+        """
         firing = [problem for problem in fired if problem.phase is Phase.FIRING]
         is_proven = any(problem.pages and problem.blocks_writes for problem in firing)
         self.is_suspected = not is_proven and any(_suggests_outage(seen, problem) for problem in firing)
         self._has_seen_leader |= bool(seen.leader.exists or seen.known.any_leader)
-        # A cluster that has a leader without this server may have had one all the time.
+        # The first leader ends a cold start, which counts as an outage that has paged. That does not apply
+        # while this server is still down: the cluster may then have had a leader all the time.
         has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(seen)
         lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
         if self._lasts:
@@ -51,6 +70,7 @@ def is_server_down(seen: CheckInput) -> bool:
 
 
 def _suggests_outage(seen: CheckInput, problem: Problem) -> bool:
+    """Return whether a problem is an unproven outage: no majority works, or this node is isolated."""
     if problem.check is NODE_ISOLATED:
         return problem.own and QUORUM_LOST.name not in seen.sidecar.disabled
     return problem.pages and problem.check.means_no_majority

@@ -1,4 +1,15 @@
-"""Connects the steps of this package: findings, report, vote, verdict, notices and ledger."""
+"""Runs the steps of ``health`` in order, and keeps their state between two updates.
+
+The sidecar calls :meth:`HealthChecks.update` with the cluster state. Each update does this:
+
+1. It updates the histories, and gives each voter a standing.
+2. It runs the checks. Their findings become this sidecar's problems, and enter its report.
+3. It counts the reports of all sidecars, including its own. The result is the verdict.
+4. It adds mutes, waits and texts to the problems of the verdict. The result is the notices.
+5. It updates the series of ``raft_cluster_alert``, and records each problem in the ledger.
+
+The views and the restart advice read the results from :class:`HealthChecks`.
+"""
 
 from __future__ import annotations
 
@@ -50,9 +61,12 @@ from raft_exporter.health.voters.voter_input import VoterInput
 
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
-"""Seconds in which the other sidecars can still confirm a problem of this one."""
+"""Seconds that the other sidecars get to confirm a problem that fires here. Then it counts as outvoted."""
 _JUST_CRITICAL: Final = 20.0
-"""Seconds after a critical problem in which a pending one may be the same."""
+"""Seconds after a critical problem during which a pending problem may belong to the same incident.
+
+During this time, the status does not assume that the cluster was well before the pending problem.
+"""
 
 
 class HealthChecks:
@@ -70,18 +84,22 @@ class HealthChecks:
         self.writes = WriteSample(NEVER, None)
         """What the last verdict proved about the writes."""
         self.measured: Sequence[Measurement] = ()
-        """What the observer has shown about them at the last update."""
+        """The periods of working or blocked writes that the observer has shown at the last update."""
         self.probe_meter = ProbeMeter()
         self.probed: Measurement | None = None
-        """What the write probes have shown about them at the last update."""
+        """The period of working or blocked writes that the write probes have shown at the last update."""
         self.effect = Effect.UNKNOWN
-        """That of the last verdict."""
+        """The effect of all problems together, according to the last verdict."""
         self._meter = WriteMeter()
         self._trends = Trends()
         self._last: tuple[Verdict | None, dict[str, Override]] = None, {}
+        """The verdict of the last update, and the overrides that were active then."""
         self._updated_at = self._critical_at = NEVER
         self._was_well = False
-        """Whether the cluster had no critical problem, before those that are pending now."""
+        """Whether this sidecar saw the cluster without a critical problem before the pending ones began.
+
+        If not, a pending problem may have paged long ago, and the status must not be ``ok``.
+        """
 
     @property
     def errors(self) -> Mapping[str, Exception]:
@@ -90,17 +108,17 @@ class HealthChecks:
 
     @property
     def recent_store_errors(self) -> int:
-        """The errors of the database that still count as a problem."""
+        """How many errors of the database are recent enough to raise ``store_failing``."""
         return self._trends.store_errors
 
     @property
     def log(self) -> LogHistory:
-        """The logs of the members in the last minute."""
+        """The history of the members' log positions in the last minute."""
         return self._trends.log
 
     @property
     def active(self) -> Sequence[Problem]:
-        """What fires at this sidecar, whatever the others report, without checks that are turned off."""
+        """The problems of enabled checks that fire at this sidecar, whether the others agree or not."""
         return [
             problem
             for problem in self.findings.firing.values()
@@ -120,8 +138,9 @@ class HealthChecks:
     def is_due(self, state: ClusterState, now: float) -> bool:
         """Return whether :meth:`update` should run although no member has changed its state.
 
-        While a member is down, the failure detector runs up to ten times per T. The checks need that rate
-        only for a problem that is about to fire.
+        While a member is down, the failure detector runs up to ten times per T. The checks normally run only
+        about twice per T. They keep the detector's rate for the second in which a pending problem is due to
+        fire.
         """
         is_expiring = any(
             0 <= now - problem.since - problem.raise_after < 1 for problem in self.findings.pending.values()
@@ -142,7 +161,8 @@ class HealthChecks:
             stuck_since = self._trends.state_machine.stuck_since
             self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
             return self._enter_verdict(seen)
-        except Exception as error:  # all sidecars see the same cluster, so they would all end together
+        # A bug must not end the process. All sidecars see the same cluster, so they would all end together.
+        except Exception as error:
             self.fail(error)
             return [], []
 
@@ -156,7 +176,7 @@ class HealthChecks:
         return None if state.node.id is None else self._report(state, self.voters(state, now), now)
 
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
-        """Return the standing of each voter for this sidecar alone."""
+        """Return the standing of each voter as this sidecar sees it, before the vote."""
         known = VoterInput.of(state, now)
         return voters_of(known, self.log, self._faults(known))
 
@@ -172,7 +192,10 @@ class HealthChecks:
         return judge(state, vote, voters, self.findings, self.ledger, probes=probes)
 
     def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
-        """Return the verdict of the last update if that is recent. A scrape needs no newer one."""
+        """Return the verdict of the last update, or a new one if that is older than T or an override changed.
+
+        This saves work for callers that need no newer verdict, such as a scrape.
+        """
         last, overrides = self._last
         is_recent = last and 0 < now - last.vote.now <= state.thresholds.unit and overrides == state.overrides
         return last if last and is_recent else self.verdict(state, now)
@@ -182,9 +205,10 @@ class HealthChecks:
         return notices_of(state, self.sidecar, verdict, self.absences, now)
 
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
-        """Return the state of the cluster in one word."""
+        """Return the status of the cluster in one word, with the effect, and the reason for any doubt."""
         failed = self.errors.keys() - self.sidecar.disabled
-        # An election can resolve a page before the failure of the old leader is detected.
+        # An election can resolve a page before this sidecar detects that the old leader has failed. So a
+        # leader that was elected just after a critical problem does not yet prove that the cluster is well.
         is_new = now - state.node.leader_since < state.thresholds.suspect_after
         has_ended_page = is_new and now - self._critical_at < _JUST_CRITICAL
         return status_of(
@@ -213,9 +237,10 @@ class HealthChecks:
         ]
 
     def start_of(self, problem: Problem) -> float:
-        """Return when a problem began. One that says that writes fail has the start of the whole outage.
+        """Return when a problem began. For a problem that blocks writes, that is the start of the outage.
 
-        For example, the lost quorum is found again when two hosts return sealed, but no write has worked.
+        One outage can consist of several problems. For example, two hosts fail, and return sealed. The
+        sidecar then finds the lost quorum a second time, although no write has worked in between.
         """
         began = self.published.resolutions.outage_start
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
@@ -236,6 +261,7 @@ class HealthChecks:
         ]
 
     def _seen(self, state: ClusterState, now: float) -> CheckInput:
+        """Return the input of the checks at the observed time ``now``."""
         known = VoterInput.of(state, now)
         faults = self._faults(known)
         return CheckInput(
@@ -252,6 +278,8 @@ class HealthChecks:
         )
 
     def _faults(self, known: VoterInput) -> MemberFaults:
+        """Return the faults that lower a voter's standing. Most are problems from the previous update."""
+
         def members(check: HealthCheck) -> set[str]:
             keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
             return {peer for name, peer in keys if name == check.name}
@@ -271,11 +299,17 @@ class HealthChecks:
         )
 
     def _enter_verdict(self, seen: CheckInput) -> tuple[list[Problem], list[Problem]]:
+        """Compute the verdict, and pass it to the meters, the alert series and the ledger.
+
+        Return the problems that have begun to fire, and those that have ended.
+        """
         state, now = seen.state, seen.now
         is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
         if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
-            return [], []  # the usual case needs few verdicts
+            # In a healthy cluster, the only use of a verdict is a sample of the writes every
+            # ``SAMPLE_INTERVAL``. Skipping the other verdicts saves CPU.
+            return [], []
         verdict = self.verdict(state, now)
         self._last = verdict, dict(state.overrides)
         sees_leader = LEADERS_REPORT not in self.findings.cant_tell.missing_sources
@@ -293,7 +327,8 @@ class HealthChecks:
         is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         self.effect = self.status(state, verdict, notices, now).effect
-        # A check that is turned off has a record too, because the advice needs it. It has no texts or events.
+        # The problem of a disabled check is missing from the notices, but the advice needs it. So it enters
+        # the ledger as muted. It has no texts, and so causes no event.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
         pending = (*notices.pending, *notices.suspected)
@@ -301,7 +336,7 @@ class HealthChecks:
         return _with_texts(began), _with_texts(ended)
 
     def _is_quiet(self, state: ClusterState) -> bool:
-        """Return whether no sidecar has a problem, or had one lately."""
+        """Return whether no sidecar has a problem or had one lately, and the write probes show no outage."""
         if self.findings.firing or self.findings.pending or self.published.series or not self.ledger.is_empty:
             return False
         if self._trends.probes.interrupted_since is not None or self.probe_meter.is_blocked:
@@ -312,13 +347,15 @@ class HealthChecks:
         )
 
     def _loss_by_isolation(self, state: ClusterState, now: float) -> Problem | None:
+        """Return the lost quorum that this sidecar suspects while ``node_isolated`` fires, or None."""
         isolation = self.findings.firing.get((NODE_ISOLATED.name, state.node.id or ""))
         if isolation is None or QUORUM_LOST.name in self.sidecar.disabled:
             return None
         return loss_by_isolation(state, self.sidecar, isolation.since, now)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
-        # A result from before an error would keep the problem firing at the other sidecars after a repair.
+        # Leave out the checks that have failed with an internal error. Their last result would keep the
+        # problem firing at the other sidecars after a repair.
         firing = {key: problem for key, problem in self.findings.firing.items() if key[0] not in self.errors}
         return replace(
             state.report(now) or Report("", (), isolated=state.isolated),
@@ -329,6 +366,11 @@ class HealthChecks:
         )
 
     def _assessment(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Assessment:
+        """Return the part of the report with this sidecar's conclusions, besides its firing problems.
+
+        Just after a start, a pause or an isolation, the evidence can be old. The sidecar then reports that it
+        can't tell for any check, and does not report that any voter counts.
+        """
         findings, known, has_just_woken = self.findings, VoterInput.of(state, now), state.has_just_woken(now)
         reasons = (
             dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
@@ -375,11 +417,15 @@ class HealthChecks:
 
 
 def _besides_unresponsive(problem: Problem) -> bool:
+    """Return whether a problem says that writes fail or may fail, and is not ``leader_unresponsive``."""
     return problem.check.affects_writes and problem.check is not LEADER_UNRESPONSIVE
 
 
 def _has_own_page(problem: Problem) -> bool:
-    """Return whether it is an outage that pages without ``no_leader``. Isolation raises RaftQuorumLost."""
+    """Return whether a problem is an outage that pages with another alert than RaftNoLeader.
+
+    The isolation of this node counts, because it can raise RaftQuorumLost.
+    """
     if problem.check is NODE_ISOLATED:
         return problem.own
     return problem.check.affects_writes and problem.check is not NO_LEADER
@@ -399,7 +445,10 @@ def _with_texts(problems: Sequence[Problem]) -> list[Problem]:
 
 
 def _cut_off_by(state: ClusterState, verdict: Verdict) -> str:
-    """Return the check that keeps this sidecar from judging the cluster, or an empty text."""
+    """Return the name of the check that explains why this sidecar can't judge the cluster.
+
+    The node was removed, is in another cluster, or its sidecar is alone. Empty if the sidecar can judge.
+    """
     if state.was_removed:
         return NODE_REMOVED.name
     if state.identities.is_outsider:
