@@ -1,4 +1,8 @@
-"""All health checks. Alert rules, metrics, API, status page and commands are made from this list."""
+"""The list of all health checks.
+
+A check is a condition on the evidence of one sidecar, with its texts and its alert. ``problems/findings.py``
+runs the checks. The alert rules, metrics, API, status page and commands are made from this list.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +51,7 @@ CHECKS: Final = (
     node.STORE_FAILING,
     node.TEST_ALERT,
 )
-"""The most important check comes first."""
+"""All health checks, the most important first. Problems are shown in this order."""
 
 BY_NAME: Final = {check.name: check for check in CHECKS}
 CHECK_OF_ALERT: Final = {check.alert: check.name for check in CHECKS}
@@ -60,10 +64,13 @@ _POSITIONS: Final = {check.name: position for position, check in enumerate(CHECK
 
 
 def importance(key: Key) -> tuple[int, str]:
-    """Return what sorts problems, the most important first."""
+    """Return the sort key of a problem. The problems of the most important check come first."""
     return _POSITIONS[key[0]], key[1]
 
 
 def past_summary(check: str, name: str) -> str:
-    """Return what was wrong with the member ``name``. Empty for a health check of another version."""
+    """Return the summary of the check named ``check`` in the past tense, for the member named ``name``.
+
+    The text is empty if this version does not know the check.
+    """
     return _SOLVED.get(check, "").format(member=name or "this node")

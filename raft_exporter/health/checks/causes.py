@@ -1,4 +1,8 @@
-"""Why a member is missing, and the first step for each cause. Several checks share them."""
+"""Finds out why a member is missing, and has the first step for each cause.
+
+This module has the causes that several checks share, and the functions that choose one from the evidence. A
+report carries only the name of a cause, and each sidecar makes the texts from these templates.
+"""
 
 from __future__ import annotations
 
@@ -57,7 +61,11 @@ STOPPED_AFTER_STALL: Final = Cause(
     "the repair: {start_if_down}",
     "{member} had stalled, and {is} down.",
 )
-"""The step for a stalled leader is to kill it, and to keep it stopped. The next page must not undo that."""
+"""The cause for a member that was stalled, and is down since then.
+
+The page about a stalled leader tells the operator to kill it, and to keep it stopped. The next page, about
+the missing voter, must not tell the operator to start it again.
+"""
 MAY_LEAD: Final = Cause(
     "may_lead",
     "Try a write. If it hangs and the log on {member} shows that it is the leader, run kill -9 on that "
@@ -90,7 +98,10 @@ NO_POD: Final = Cause(
     "Find out why Kubernetes does not run {member}. If {they} {is} running, check the DNS record.",
     "{member} {is} probably not running.",
 )
-"""In Kubernetes, a name resolves only while its pod runs. So the DNS works if the other names resolve."""
+"""The cause for a member in Kubernetes whose name does not resolve, while other members' names do.
+
+There, a name resolves only while its pod runs. If other names resolve, the DNS itself works.
+"""
 OF_API_CERTIFICATE: Final = {
     sign: Cause(
         f"api_{sign}",
@@ -164,20 +175,20 @@ NOT_FOLLOWING: Final = Cause(
     "{member} {is} not following the leader.",
     settles_in=REJOIN_TIME,
 )
-"""What is observed if nothing shows the reason."""
+"""The cause for a member that does not follow the leader, if no evidence shows why."""
 CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
-"""The results of :func:`why_behind`."""
+"""The causes of a member that is back but still behind. :func:`why_behind` chooses one."""
 
 OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values(), NO_POD)
-"""The results of :func:`observed`."""
+"""The causes that a sign shows directly. :func:`observed` returns one of them."""
 
 OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
     *(MAY_LEAD, FIREWALL, REPLACED, STOPPED_AFTER_STALL, *OBSERVED),
 )
-"""The results of :func:`why_offline`."""
+"""The causes that :func:`why_offline` can return."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
-"""The results of :func:`why_lost`."""
+"""The causes that :func:`why_lost` can return."""
 
 _BY_REASON: Final = {
     Reason.REFUSED: REFUSED,
@@ -188,12 +199,15 @@ _BY_REASON: Final = {
 
 
 def of_failure(failure: Failure) -> tuple[Cause, ...]:
-    """Return the causes of one kind of failure. Decisions ask for these, so that a new sign acts alike."""
+    """Return the causes of all signs of one kind of failure, such as an invalid certificate.
+
+    Decisions should use this instead of naming single causes. A new sign of that kind is then treated alike.
+    """
     return tuple(BY_SIGN[sign] for sign in signs_of(failure))
 
 
 def observed(seen: CheckInput, peer: str) -> Cause | None:
-    """Return the cause of which any sidecar has a sign."""
+    """Return the cause that a sign about this member shows. The sign can come from any sidecar."""
     sign = next((sign for sign in BY_SIGN if (peer, sign) in seen.signs), None)
     if sign is None:
         return None
@@ -201,6 +215,7 @@ def observed(seen: CheckInput, peer: str) -> Cause | None:
         return NO_POD
     member = seen.state.members.get(peer)
     is_at_raft_port = member is not None and member.probe_sign is sign
+    # An invalid certificate affects Raft only if Raft uses it too, or if the probe saw it at the Raft port.
     if seen.sidecar.profile.raft_uses_api_certificate or is_at_raft_port:
         return BY_SIGN[sign]
     return OF_API_CERTIFICATE.get(sign, BY_SIGN[sign])
@@ -211,7 +226,7 @@ def _other_names_resolve(seen: CheckInput) -> bool:
 
 
 def details(seen: CheckInput, peers: Collection[str]) -> str:
-    """Return the sentences with the addresses that belong to the causes of some members."""
+    """Return up to two sentences about these members' addresses: a new one, or a name that fails in DNS."""
     sentences = []
     for peer in sorted(peers, key=seen.name):
         if address := new_address(seen, peer):
@@ -241,9 +256,10 @@ def why_offline(seen: CheckInput, peer: str) -> Cause | None:
 
 
 def _is_replaced(seen: CheckInput, peer: str) -> bool:
-    """Return whether a voter has joined since a member failed, and no other seat was vacant for it.
+    """Return whether a new voter seems to have replaced a failed member that is still in the configuration.
 
-    Only a leader can remove the member.
+    The new voter has joined since the failure, and the cluster has more voters than it should. The cluster
+    must also have a quorum, because the step is to remove the old member, and only a leader can do that.
     """
     quorum = seen.quorum
     is_surplus = quorum is not None and not quorum.lost and quorum.voters > seen.state.roster.size
@@ -254,7 +270,8 @@ def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
     """Return what the result of the probes says about an offline member."""
     state, member = seen.state, seen.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
-        # A sealed server refuses the probe in this way, too.
+        # A sealed server also gives a bad answer to the probe. So if the system has a seal, blame a proxy
+        # only if the member's own sidecar reports, and has not said that it is sealed.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
         return PROXY if is_told or not seen.sidecar.profile.has_seal else None
     if may_lead(seen, peer):
@@ -262,15 +279,17 @@ def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
     if participation.runs_but_refuses(seen.known, member):
         return FIREWALL
     if member.evidence.portless and member.detected.reason is Reason.SILENT_FOR_ALL:
-        return None  # heartbeats also stop if the host is up
+        # Without a port, missing heartbeats are the only evidence. They do not show whether the host is down.
+        return None
     return by_reason(seen, peer)
 
 
 def by_reason(seen: CheckInput, peer: str) -> Cause | None:
-    """Return the cause that the reason for a member's state suggests.
+    """Return the cause that follows from the reason for a member's state, such as a refused connection.
 
-    A process that ends or freezes after a stall needs another step than a restart. A main loop also pauses
-    during a normal shutdown, so the stall must have lasted as long as the detection of a dead host takes.
+    If the process ends or freezes after a stall, the cause is ``STOPPED_AFTER_STALL``, because a restart is
+    then the wrong step. A main loop also pauses during a normal shutdown, so the stall must have lasted for
+    ``gone_after``.
     """
     member = seen.state.members[peer]
     cause, stalled_since = _BY_REASON.get(member.detected.reason), member.evidence.stalled_since
@@ -279,13 +298,17 @@ def by_reason(seen: CheckInput, peer: str) -> Cause | None:
 
 
 def new_address(seen: CheckInput, peer: str) -> str:
-    """Return the address at which a member runs, if the Raft configuration has another one."""
+    """Return the address at which a member runs, if it differs from the Raft configuration. Else empty."""
     address = dict(seen.state.recent_opinion(seen.now).moved).get(peer, "")
     return address if differ(address, seen.state.members[peer].server.address) else ""
 
 
 def may_lead(seen: CheckInput, peer: str) -> bool:
-    """Return whether a voter hangs that can be the leader. A new leader would add an entry to the logs."""
+    """Return whether a hung voter may be the leader, while this node can't tell who leads.
+
+    It is not the leader if another sidecar names a different leader or reports none. It is not the leader
+    either if any log has changed since it began to hang, because a new leader adds an entry.
+    """
     member = seen.state.members[peer]
     if seen.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
@@ -303,7 +326,7 @@ def why_not_following(seen: CheckInput, peer: str) -> Cause:
 
 
 def why_behind(seen: CheckInput, peer: str) -> Cause | None:
-    """Return the cause for a member that stores no entries, if it has not caught up since it returned."""
+    """Return why a member that has returned is still behind. None if it has caught up since its return."""
     log = seen.trends.log
     if new_address(seen, peer):
         return MOVED
@@ -336,8 +359,10 @@ def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, lis
 
 
 def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
+    """Return the cause for one missing voter. None if no known cause fits."""
     member, absence = seen.state.members[peer], seen.voters[peer].absence
-    # Only the crashes of all voters can lose the quorum. With a quorum, they are rolling restarts.
+    # If all voters keep going offline, their standing treats that as a rolling restart. But a rolling restart
+    # does not lose the quorum, so without a quorum these are crashes.
     crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
     if (crashes or absence is Absence.REPEATED) and not seen.state.is_sealed(peer, seen.now):
         return CRASHES

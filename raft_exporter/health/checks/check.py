@@ -1,4 +1,9 @@
-"""What a health check consists of, and what its condition can use."""
+"""The types from which the health checks are built.
+
+A :class:`HealthCheck` describes one kind of problem. Its condition reads a :class:`CheckInput`, and yields a
+:class:`Finding` while the problem exists. A finding can name a :class:`Cause`, which has more precise texts.
+A :class:`Need` is evidence without which a check can't detect its problem.
+"""
 
 from __future__ import annotations
 
@@ -27,19 +32,22 @@ from raft_exporter.health.voters.voter_input import VoterInput
 _NO_FAULTS: Final = MemberFaults()
 
 SETTLES_IN: Final = 10.0
-"""Seconds. While a server starts or is unsealed, it passes through several causes within this time."""
+"""Seconds for which a new cause must last before it replaces the cause of a firing problem.
+
+While a server starts or is unsealed, it passes through several causes within this time.
+"""
 
 NO_WRITES: Final = "No writes are possible."
 
 Key: TypeAlias = tuple[str, str]
-"""The name of a check, and the id of the member that it is about. The id is empty for the cluster."""
+"""Identifies a problem: the name of its check, and the id of its member (empty for the whole cluster)."""
 
 
 class Severity(StrEnum):
     """How urgent a check is."""
 
     CRITICAL = "critical"
-    """Writes fail, or the next failure has this effect."""
+    """Writes fail, or one more failure stops them. The alert pages, whereas a warning opens a ticket."""
     WARNING = "warning"
 
 
@@ -53,11 +61,12 @@ class Subject(Enum):
 
 
 class Restart(Enum):
-    """What a firing check means for restarts."""
+    """What a firing check means for the advice of ``safe-to-restart``."""
 
     ANY = auto()
+    """The check itself forbids no restart."""
     FIRST = auto()
-    """Its member must be restarted before all others."""
+    """The member that the problem is about must be restarted before all others."""
     NO_OTHER = auto()
     """Only the voters that are missing may be restarted."""
 
@@ -69,21 +78,22 @@ class CheckInput:
     state: ClusterState
     now: float
     known: VoterInput
+    """The members, the leader and the reports, in the form that ``health/voters`` reads."""
     sidecar: SidecarStatus
     trends: Trends
     voters: Mapping[str, Voter]
     """The standing of each voter, and of each removed member."""
     faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
-    """This node leads, and the check ``commit_stalled`` fires."""
+    """Whether this node leads and can't commit: the check ``commit_stalled`` fired at the last update."""
     outage_is_named: bool = False
-    """The last verdict has a problem that says that writes fail, or may fail."""
+    """Whether the last verdict has a problem that says that writes fail, or may fail."""
     other_outage_at: float = NEVER
-    """When a check other than ``leader_unresponsive`` last said that."""
+    """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
-        """The recent status of the node."""
+        """The status that the node last sent. None if it has not sent one lately."""
         return self.state.recent_status(self.now)
 
     @cached_property
@@ -103,7 +113,7 @@ class CheckInput:
 
     @cached_property
     def failing(self) -> dict[str, Member]:
-        """The members that are not online, by id. One that is replaced at its address does not count."""
+        """The members that are not online, by id, except those whose address a replacement has taken over."""
         members = self.state.members
         return {
             peer: member
@@ -113,7 +123,7 @@ class CheckInput:
 
     @cached_property
     def absent(self) -> dict[str, Absence]:
-        """The voters that are missing, by id."""
+        """The voters that are missing, by id, each with the kind of its absence."""
         return {peer: voter.absence for peer, voter in self.voters.items() if voter.absence}
 
     @cached_property
@@ -131,7 +141,10 @@ class CheckInput:
         return has_empty_log or state.node.opinion.has_no_members or self.sidecar.has_not_joined
 
     def is_refuted(self, peer: str) -> bool:
-        """Return whether a voter takes part in the cluster, although it is offline or stalled here."""
+        """Return whether a voter takes part in the cluster, although it looks offline or stalled here.
+
+        For example, a firewall rejects this sidecar's probes, but the voter still stores new log entries.
+        """
         voter = self.voters.get(peer)
         has_failed = self.state.members[peer].detected.state in {State.OFFLINE, State.STALLED}
         return has_failed and voter is not None and voter.takes_part
@@ -141,7 +154,7 @@ class CheckInput:
         return self.state.name_of(peer) or self.about(peer).names[0]
 
     def about(self, *peers: str) -> TemplateContext:
-        """Return the words for a text about some members, or about this node."""
+        """Return the values for the placeholders in a text about some members. An empty id is this node."""
         return TemplateContext.of(self.state.members, self.state.name_of, self.sidecar, peers)
 
 
@@ -150,60 +163,89 @@ class Cause(Struct, frozen=True):
 
     name: str
     step: str
-    """:class:`TemplateContext` fills it in, with the member or with the missing voters."""
+    """The template of the first thing to do.
+
+    :class:`TemplateContext` fills in its placeholders with the problem's member, or with the missing voters.
+    """
     summary: str = ""
     """What is wrong, more precisely than the summary of the check."""
     blocks_writes: bool | None = True
-    """Whether it proves that most writes fail, if its check is about that. None: if most sidecars have it."""
+    """Whether this cause proves that writes through most servers fail.
+
+    Only checks about failing writes use it. True: it proves that. False: it does not. None: it proves that
+    only if the sidecars of most voters report the problem.
+    """
     effect: str = ""
-    """The effect on writes, if it is not that of the check."""
+    """The sentence about the effect on writes. If it is empty, the ``effect`` of the check applies."""
     urgent: bool = True
-    """Whether the restart that its check asks for is the remedy."""
+    """Whether the ``restart`` rule of the check also applies with this cause.
+
+    False if a restart is not the remedy. For example, a leader behind a firewall need not restart first.
+    """
     settles_in: float = SETTLES_IN
-    """Seconds for which it must last before it replaces the cause of a problem that fires."""
+    """Seconds for which this cause must last before it replaces the cause of a problem that already fires."""
     is_recovery: bool = False
-    """It is a normal part of a member's return. It replaces no cause during the time to catch up."""
+    """Whether this cause is a normal part of a member's return, such as installing a snapshot.
+
+    While the member is within its time to catch up, such a cause does not replace the cause of the incident.
+    """
 
 
 class Finding(NamedTuple):
-    """The condition of a check is true.
+    """One result of a check's condition: at this moment, the problem exists for a member or the cluster.
 
-    Its summary is that of its cause or check, because the other sidecars only learn their names.
+    A finding has no summary of its own. The summary comes from its cause or its check, because a report tells
+    the other sidecars only the names of those two.
     """
 
     peer: str = ""
-    """The member that it is about. For a check of the node, it is always the node."""
+    """The id of the member that the finding is about. Empty for the cluster.
+
+    A check of the node can leave it empty too: the id of the node is filled in later.
+    """
     since: float | None = None
-    """None: the condition has just become true, or was true at the last time already."""
+    """When the condition became true, if the check knows that.
+
+    None: the time counts from the first update at which the condition was true.
+    """
     raise_after: float | None = None
-    """Seconds, if they are not those of the check."""
+    """Seconds until the problem fires. None: the ``raise_after`` of the check applies."""
     progress: float = 0.0
-    """A number that grows while the situation improves. If it grows, the time starts anew."""
+    """A number that grows while the situation improves, such as the commit index.
+
+    Each time it grows, the wait until the problem fires starts again.
+    """
     abandoned: bool = False
-    """It is about a member without which the cluster was recovered."""
+    """Whether the finding is about a member that a recovery with ``peers.json`` has left out."""
     hold: float = 0.0
-    """More seconds for which it stays pending, because it is about to end."""
+    """Seconds that the problem stays pending in addition to ``raise_after``, because it may end by itself.
+
+    For example, a voter that is catching up gets more time. A hold does not affect a problem that fires.
+    """
     is_recovering: bool = False
-    """Its members answer again. It keeps an earlier, longer ``hold``: the repair must not raise it."""
+    """Whether the members answer again. The problem then keeps the longer of its old and its new ``hold``.
+
+    Otherwise, the repair would shorten the wait, and fire the alert.
+    """
     cause: Cause | None = None
     detail: str = ""
-    """More sentences, which the title of a notification omits."""
+    """Further sentences for the text of a notification. Its title omits them."""
     members: Sequence[str] = ()
     """The members that a check of the cluster is about."""
     missing: str = ""
-    """Why each of these members is missing. It replaces the summary of the cause."""
+    """Sentences that say why each of the ``members`` is missing. They replace the summary of the cause."""
     mixed_step: str = ""
-    """The first step, if these members have different causes."""
+    """The first step if the ``members`` have different causes. It replaces the step of the cause or check."""
 
 
 class Need(Struct, frozen=True):
-    """Something that a sidecar can only see with the right sources."""
+    """Evidence that a check needs, and that a sidecar has only with the right sources."""
 
     name: str
     text: str
-    """It completes "The sidecar can't see ..."."""
+    """Names the evidence, in words that complete the sentence "The sidecar can't see ..."."""
     setting: str
-    """How to add it."""
+    """The advice for the operator: how to give the sidecar a source for this evidence."""
     is_met: Callable[[CheckInput], bool]
     without_api: str = ""
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
@@ -222,82 +264,131 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     solved: str
     """The summary in the past tense."""
     step: str
-    """The first thing to do."""
+    """The template of the first thing to do, unless the cause has its own step."""
     condition: Callable[[CheckInput], Iterable[Finding]]
-    """Yields each member for which the check is true, or one value for the cluster or the node."""
+    """Yields a finding for each member that has the problem, or one finding for the cluster or the node."""
     subject: Subject = Subject.CLUSTER
     needs: tuple[Need, ...] = ()
     """What the sidecar has to see for this check."""
     can_tell: Callable[[CheckInput, Finding], bool] | None = None
-    """Returns whether the source of an earlier finding would show its end now. If not, the problem stays.
+    """Returns whether the sidecar has the evidence that would show the end of an earlier finding.
 
-    ``needs`` can't decide that: they cover all members and causes, and a problem rests on one of each.
+    If it has not, a condition that is false proves nothing, and the problem stays as unverified. ``needs``
+    can't decide that: a need is about all members and causes, but a problem rests on one member and one
+    cause.
     """
     effect: str = ""
-    """The effect on writes. Empty: none, if the cluster has a leader and a quorum."""
+    """The sentence about the effect on writes, such as "Writes hang."
+
+    Empty if the problem does not affect writes while the cluster has a leader and a quorum.
+    """
     stated_effect: str = ""
-    """If it has no ``effect``: the last sentence of its summary, with which its title begins."""
+    """For a check without ``effect``: the sentence that ends ``summary``, and that the title moves forward.
+
+    An example is "One more failure stops writes."
+    """
     one_sidecar: bool = False
-    """Only the sidecar of the leader, or at one end of a broken connection, can detect the problem."""
+    """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
+
+    That sidecar is usually the leader's, or the one at an end of a broken connection.
+    """
     of_leader: bool = False
-    """It is about the leader, or only the leader's sidecar detects it. So a new leader resolves it."""
+    """Whether a new leader resolves the problem: it is about the leader, or only its sidecar detects it."""
     ends_with_sidecar: bool = False
-    """It describes the sidecar, or what the sidecar reaches. Other problems outlast their sidecar."""
+    """Whether the problem ends when its sidecar stops reporting it, and so never becomes unverified.
+
+    Such a problem describes the sidecar itself, or what the sidecar reaches.
+    """
     warm_up: float = 0.0
-    """Seconds that a sidecar needs after its start until the condition can be true."""
+    """Seconds that a new sidecar needs to detect the problem. Until then, it reports that it can't tell."""
     is_warm: Callable[[CheckInput], bool] | None = None
-    """Returns whether there is evidence that ends this time early."""
+    """Returns whether the sidecar already has enough evidence, so that ``warm_up`` ends early."""
     show_pending: bool = False
-    """List the problem before it fires. Other conditions are true for moments in a healthy cluster, too."""
+    """Whether the problem is shown and reported while it is pending.
+
+    False for conditions that are also true for moments in a healthy cluster.
+    """
     abandoned_step: str = ""
-    """Replaces ``step`` if the cluster was recovered without the member: it can form a second cluster."""
+    """Replaces ``step`` if the cluster was recovered without the member.
+
+    Started with its old data, that member could form a second cluster.
+    """
     restart: Restart = Restart.ANY
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
 
-    # What it means for the cluster.
+    # What the problem means for the cluster.
     lowers_tolerance: bool = False
-    """It explains why a voter does not count. It still has its own alert beside ``quorum_at_risk``."""
-    caused_by_restart: bool = False
-    """It can fail while a server stops, starts, joins or catches up. So a maintenance mutes it."""
-    counts_restarts: bool = False
-    """It reports a member that restarts too often, so it does not wait for the restart time."""
-    means_no_majority: bool = False
-    """It says that no majority works. To a node that is cut off, it always looks like that."""
-    doubts_writes: bool = False
-    """It says that no sidecar can tell whether writes work."""
-    about_voters: bool = False
-    """It is a check of the cluster that names the missing voters."""
-    is_stall: bool = False
-    """Its member hangs, and can look online to a sidecar that does not see its main loop."""
-    is_outage: bool = False
-    """Like a check that affects writes, it shows other sidecars that the cluster is no longer starting."""
-    member_is_out: bool = False
-    """Its member does no work. The dashboards list such a cluster before those with other tickets."""
+    """Whether the problem explains why a voter does not count for the failure tolerance.
 
-    # How it notifies. ``problems/covers.py`` says which alerts it hides.
+    The problem still has its own alert beside ``quorum_at_risk``.
+    """
+    caused_by_restart: bool = False
+    """Whether the check can fail while a server stops, starts, joins or catches up.
+
+    A maintenance mutes the problems of such a check.
+    """
+    counts_restarts: bool = False
+    """Whether the check reports a member that restarts too often. It then ignores the restart time."""
+    means_no_majority: bool = False
+    """Whether the problem claims that no majority of the voters works.
+
+    A node that is cut off always gets that impression, so the verdict asks for more proof.
+    """
+    doubts_writes: bool = False
+    """Whether the problem says that no sidecar can tell whether writes work."""
+    about_voters: bool = False
+    """Whether this is a check of the whole cluster whose findings name the missing voters."""
+    is_stall: bool = False
+    """Whether the problem is a hung member. To a sidecar that can't see its main loop, it can look online."""
+    is_outage: bool = False
+    """Whether this problem, if another sidecar reports it, ends a new sidecar's wait for the cluster's start.
+
+    The other sidecar has already waited. Checks that affect writes do this without the flag. Despite the
+    name, writes can still work, as with ``peer_offline``.
+    """
+    member_is_out: bool = False
+    """Whether the member with this problem does no work for the cluster.
+
+    The dashboards list such a cluster before clusters that have only other tickets.
+    """
+
+    # How the problem notifies. ``problems/covers.py`` says which alerts its alert inhibits.
     states_effect: bool = False
-    """Its summary would contradict or repeat a sentence about the writes."""
+    """Whether the notification omits the usual sentence about writes, such as "Writes still work."
+
+    That sentence would contradict or repeat the summary.
+    """
     is_held: bool = True
-    """Prometheus still gets it for some seconds after its end."""
+    """Whether the alert is still exported for a while after the problem has ended.
+
+    ``alerts/prometheus_series.py`` decides for how long.
+    """
     held_longer: int = 0
-    """Seconds that it adds to that time."""
+    """Seconds that this check adds to the usual time for which an alert is exported after its problem."""
     keep_firing: int = 0
     """The ``keep_firing_for`` of its alert, in seconds."""
     may_lack_id: bool = False
-    """It can fire at a sidecar that does not know its node."""
+    """Whether the check can fire at a sidecar that does not know the id of its node."""
 
     @property
     def headline(self) -> str:
-        """The title of its alert, if no sidecar has a better one."""
+        """The default title of the alert, for use if no sidecar exports a more precise one."""
         return self.title(self.summary, self.effect)
 
     def title(self, what: str, effect: str) -> str:
-        """Return the effect, and then what is wrong. A phone shows only the beginning."""
+        """Return the title of a notification: the ``effect`` on writes, and then ``what`` is wrong.
+
+        The effect comes first, because a phone shows only the beginning.
+        """
         return f"{effect or self.stated_effect} {what.removesuffix(self.stated_effect)}".strip()
 
     def text(self, cause: Cause | None, about: TemplateContext) -> str:
-        """Return what is wrong. A problem of the cluster follows the members that cause it."""
+        """Return what is wrong: the summary of the cause, or else the summary of the check.
+
+        If the check is about the cluster and the cause names members, the text has both, as in "n3 is down.
+        One more failure stops writes."
+        """
         own = cause.summary if cause else ""
         follows = self.subject is Subject.CLUSTER and "{member}" in own
         return about.text(f"{own} {self.summary}" if follows else own or self.summary)
@@ -307,37 +398,40 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
     def blocks_writes(self, cause: Cause | None) -> bool | None:
-        """Return whether it proves that most writes fail. None: only if most sidecars find it."""
+        """Return whether the problem, with this cause, proves that writes through most servers fail.
+
+        None: it proves that only if the sidecars of most voters find it.
+        """
         return self.affects_writes and (cause is None or cause.blocks_writes)
 
     @property
     def affects_writes(self) -> bool:
-        """Whether writes fail, or may fail, while it fires."""
+        """Whether writes fail, or may fail, while this check fires."""
         return bool(self.effect)
 
     @property
     def is_about_writes(self) -> bool:
-        """Whether its notification makes people assume an outage."""
+        """Whether the notification makes people assume an outage: writes fail, or no sidecar can tell."""
         return self.affects_writes or self.doubts_writes
 
     @property
     def waits_for_restart(self) -> bool:
-        """Whether it does not notify while its members are within the restart time."""
+        """Whether a problem of this check waits to notify while its members are in their restart time."""
         return self.caused_by_restart and not (self.affects_writes or self.counts_restarts)
 
     @property
     def needs_one_sidecar(self) -> bool:
-        """Whether an alert needs no majority, because only one sidecar can detect the problem."""
+        """Whether one sidecar is enough to raise the alert, because the others can't detect the problem."""
         return self.one_sidecar or self.subject is Subject.NODE
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:
-    """Return a time for ``raise_after``, as a multiple of T."""
+    """Return a ``raise_after`` function for a delay of ``multiple`` times T."""
     return lambda thresholds: multiple * thresholds.unit
 
 
 def seconds(number: float) -> Callable[[Thresholds], float]:
-    """Return a time for ``raise_after`` that does not depend on Raft."""
+    """Return a ``raise_after`` function for a fixed delay, which does not depend on Raft's timeouts."""
     return lambda _: number
 
 

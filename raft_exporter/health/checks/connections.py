@@ -1,4 +1,11 @@
-"""Members that work in Raft at present, although some connections to them are not possible."""
+"""Finds the members that work in Raft, although some connections to them fail.
+
+Raft only needs the connections that the leader opens. So replication can work while a firewall blocks the
+other direction, the gossip, or the requests that followers forward to the leader.
+
+The findings belong to two checks. ``peer_unreachable`` (``members.py``) is the ticket about single
+connections. ``leader_unresponsive`` (``leader.py``) is the page if most servers can't reach the leader.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +44,10 @@ _CANT_FORWARD: Final = Cause(
     f"the gossip keys. If those are fine, restart {{member}} {IF_SAFE}.",
     "{member} can't forward requests to the leader.",
 )
-"""It replaces ``_GOSSIP`` if the failure of the requests is observed. The gossip is only a possible cause."""
+"""The cause for a member that has failed in gossip, and whose forwarded requests are seen to fail too.
+
+It replaces ``_GOSSIP``, because the failed requests are a fact, and the gossip is only a possible reason.
+"""
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
     _GOSSIP.step,
@@ -45,7 +55,7 @@ GOSSIP_OF_LEADER: Final = Cause(
     blocks_writes=None,
     urgent=False,
 )
-"""A server with gossip forwards requests only to a leader that its gossip reaches."""
+"""The cause for a leader that has failed in gossip. Servers forward only to a leader that gossip reaches."""
 PORT_OF_LEADER: Final = Cause(
     "port_of_leader",
     "Open the firewalls for the Raft port of {member}: the other servers forward requests to it. Until then, "
@@ -53,7 +63,10 @@ PORT_OF_LEADER: Final = Cause(
     "Most servers can't connect to the Raft port of the leader {member}.",
     urgent=False,
 )
-"""The leader stays leader, because it opens the connections for heartbeats and entries itself."""
+"""The cause for a leader whose Raft port most servers can't connect to, so that they can't forward writes.
+
+No failover ends this, because the leader opens the connections for heartbeats and entries itself.
+"""
 _NO_FORWARDING: Final = Cause(
     "no_forwarding",
     "The leader itself works: send clients to {member} for now. {check_forwarding}",
@@ -80,19 +93,25 @@ _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
 _UNREACHABLE_AFTER: Final = 10.0
 """Seconds for which most servers must be unable to connect to the leader, at least."""
 _GOSSIP_AFTER: Final = 20.0
-"""Seconds for which the gossip of a follower must fail."""
+"""Seconds for which a follower must have failed in gossip before its ticket fires."""
 _RECONNECT: Final = 25.0
 """Seconds that a follower gets to connect to a new leader."""
 _FIRST_TEST: Final = 40.0
-"""Seconds after the start of a server or its sidecar in which a test of the forwarding can still hang."""
+"""Seconds after the start of a server or its sidecar in which the first forwarded request can still hang.
+
+Until then, a follower that reports no failure does not prove that its forwarding works.
+"""
 _REJOIN: Final = 35.0
-"""Seconds after the return of a member in which gossip finds it again: it tries every 30 s."""
+"""Seconds that gossip gets to find a member again after its return. Gossip retries every 30 s."""
 
 
 def broken(seen: CheckInput) -> Iterator[Finding]:
-    """Yield each such member with its cause. The gossip of the leader is a problem of its own.
+    """Yield a finding for each working member to which some connection fails, with the cause.
 
-    A failed connection explains why this node can't forward requests. A failure in the gossip does not.
+    A leader that has failed in gossip is left out, because ``leader_unresponsive`` reports it.
+
+    If this node can't forward requests, the finding about that is added only if nothing else explains it: no
+    connection is known to fail, and this node has not failed in gossip itself.
     """
     known = [*_with_known_cause(seen)]
     in_gossip = [peer for peer in failed_in_gossip(seen) if peer != seen.leader.id]
@@ -105,7 +124,7 @@ def broken(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if it works, and this node can't forward to it."""
+    """Yield a finding about the leader if the leader works, but this node can't forward requests to it."""
     opinion, leader = seen.state.recent_opinion(seen.now), seen.leader.id
     if opinion.cannot_forward and leader and _works(seen, leader):
         effect = "fail" if opinion.requests_fail else "get a redirect"
@@ -115,12 +134,16 @@ def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
 
 
 def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if it works, but the requests to most other voters do not reach it."""
+    """Yield a finding about the leader if it works, but too many voters can't forward requests to it.
+
+    That is at least half of the voters. Voters that are down count too, because they forward nothing.
+    """
     failing = {peer for peer, sign in seen.signs if sign == Sign.REQUESTS_FAIL and peer in seen.voters}
     if not failing:
         return
     others = [voter.server.id for voter in seen.state.members.voters if voter.server.id not in failing]
-    # The leader can advertise an address that no member has.
+    # The leader can advertise an address that no member has, so that its id is unknown. If all voters but one
+    # fail to forward, the remaining one must be the leader.
     leader = others[0] if len(others) == 1 and seen.leader.exists else seen.known.any_leader
     most_fail = 2 * len(failing | _down(seen)) >= len(failing) + len(others)
     if leader in others and most_fail and _works(seen, leader):
@@ -142,7 +165,10 @@ def _down(seen: CheckInput) -> set[str]:
 
 
 def most_reach_leader(seen: CheckInput, finding: Finding) -> bool:
-    """Return whether enough followers show that the leader of an earlier finding gets their requests."""
+    """Return whether there is proof that enough followers reach the leader of an earlier finding again.
+
+    Only then may the page end. A follower that is down, or whose sidecar does not report, proves nothing.
+    """
     voters = [member.server.id for member in seen.state.members.voters]
     if finding.cause is PORT_OF_LEADER:
         reaching = sum(peer == finding.peer or _connects(seen, peer, finding.peer) for peer in voters)
@@ -151,6 +177,7 @@ def most_reach_leader(seen: CheckInput, finding: Finding) -> bool:
 
 
 def _connects(seen: CheckInput, follower: str, leader: str) -> bool:
+    """Return whether a follower's sidecar can connect to the leader's Raft port."""
     if follower == seen.state.node.id:
         member = seen.state.members[leader]
         return not member.never_connected and member.unconnected_for(seen.state.thresholds, seen.now) is None
@@ -160,7 +187,7 @@ def _connects(seen: CheckInput, follower: str, leader: str) -> bool:
 
 
 def _forwards(seen: CheckInput, follower: str) -> bool:
-    """Return whether a follower's sidecar has had time for a test, and reports no failure."""
+    """Return whether a follower's sidecar has had time to test the forwarding, and reports no failure."""
     if follower == seen.state.node.id:
         has_tested = seen.status is not None and seen.now - seen.state.started_at >= _FIRST_TEST
     elif received := seen.known.credible.get(follower):
@@ -172,7 +199,11 @@ def _forwards(seen: CheckInput, follower: str) -> bool:
 
 
 def _works(seen: CheckInput, leader: str) -> bool:
-    """Return whether the leader takes part, and its own sidecar knows no other reason for failed requests."""
+    """Return whether the leader works, so that failed requests must be a fault of the forwarding.
+
+    The leader must be online and take part. Its own sidecar must not report ``leader_unresponsive`` with a
+    cause other than the forwarding.
+    """
     voter, received = seen.voters.get(leader), seen.known.credible.get(leader)
     if voter is None or not voter.takes_part or leader in seen.failing:
         return False
@@ -182,6 +213,7 @@ def _works(seen: CheckInput, leader: str) -> bool:
 
 
 def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the members that others can't connect to: by a loopback address, a failed probe, or a sign."""
     state = seen.state
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
     yield from _failed_connections(seen)
@@ -194,18 +226,23 @@ def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
 
 
 def can_tell(seen: CheckInput, finding: Finding) -> bool:
-    """Return whether the source of a finding works. Only the server reports gossip and forwarding."""
+    """Return whether the source of an earlier finding still works.
+
+    Only the node's API shows gossip and forwarding, so a finding with such a cause needs a recent status.
+    """
     of_server = _GOSSIP, _CANT_FORWARD, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
     return seen.status is not None or finding.cause not in of_server
 
 
 def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the members that work, although this sidecar can't connect to them."""
     state = seen.state
     if any(participation.may_be_blocked_here(seen.known, member) for member in seen.failing.values()):
         yield _one_way(seen, seen.leader.id or "")
         return
     for peer, member in state.members.items():
-        # Its heartbeats arrive. But a follower forwards writes to the Raft port of its leader.
+        # The member is online because its heartbeats arrive, but its host has stopped answering the probes.
+        # That matters, because a follower forwards writes to the Raft port of its leader.
         known = member.evidence
         is_cut = seen.now - max(known.host_at, known.armed_at) >= state.thresholds.alone_after
         is_other = peer not in seen.failing and member is not state.own
@@ -225,7 +262,7 @@ def _one_way(seen: CheckInput, peer: str) -> Finding:
 
 
 def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if it works, but most voters can't connect to it any more, or are down."""
+    """Yield a finding about a working leader if a majority of the voters can't connect to it, or is down."""
     state, thresholds = seen.state, seen.state.thresholds
     leader = seen.known.any_leader or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
@@ -249,13 +286,18 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
         # A leader that can't send either is replaced within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        # Earlier failures count for half the wait at most: after a partition, reports can precede the probes.
+        # Failures from before this finding count for half of the wait at most. After a partition is repaired,
+        # a report can arrive before its sidecar has probed the leader again.
         since = max(seen.now - min(*failing.values(), wait / 2), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
 
 def failed_in_gossip(seen: CheckInput) -> list[str]:
-    """Return the members that are online, but have failed in gossip. If all others have, it is this node."""
+    """Return the members that are online in Raft, but that this node's gossip regards as failed.
+
+    If that is true of all other members, and there are several, the fault is at this node, and the result is
+    this node. The result is empty while gossip may still be looking for a member that has just returned.
+    """
     state, own = seen.state, seen.state.own
     if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:
         return []

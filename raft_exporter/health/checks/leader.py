@@ -1,4 +1,7 @@
-"""The checks of the leader: there is none, or it accepts no writes."""
+"""The checks of the leader: the cluster has none, or the leader accepts no writes. Each of them pages.
+
+``writes_unknown`` is here too: it pages if no sidecar can tell whether there is a leader.
+"""
 
 from __future__ import annotations
 
@@ -28,13 +31,19 @@ from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 
 _STUCK: Final = 30.0
-"""Seconds in which a busy state machine always applies an entry."""
+"""Seconds without progress after which the leader's state machine counts as hung.
+
+Even a busy state machine applies an entry within this time.
+"""
 
 
 _NEW_SIDECAR: Final = 35.0
-"""Seconds until a sidecar that has never seen its cluster pages."""
+"""Seconds until ``writes_unknown`` fires at a sidecar that does not know the members of its cluster yet."""
 _NEEDS_KEYS: Final = 2.0
-"""The same if its server waits for the unseal keys. A sidecar that sees a leader overrules it."""
+"""Seconds until ``writes_unknown`` fires at a new sidecar whose server is waiting for the unseal keys.
+
+If only this server is sealed, a sidecar that sees a leader overrules the problem in Prometheus.
+"""
 
 
 _SLOW_ANSWER: Final = 2.0
@@ -44,7 +53,10 @@ _SLOW_ANSWER: Final = 2.0
 _FAILOVER: Final = 40.0
 """Seconds for which the write probes can fail without a page. A failover can take about 30 s."""
 _TAKES_OVER: Final = 20.0
-"""Seconds that a leader gets for its first write. Beside a frozen predecessor, it can need 15 s."""
+"""Seconds that a new leader gets for its first write, before failing write probes page.
+
+If the previous leader is frozen, the new one can need 15 s.
+"""
 
 
 _SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
@@ -76,9 +88,15 @@ PREVENT_ELECTIONS: Final = (
     *(cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP),
     causes.NO_POD,
 )
+"""The observed causes that can keep the voters from electing a leader, such as an expired certificate."""
 
 
 def _no_leader(seen: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if there is no lasting leader, although the quorum is not lost.
+
+    There are three cases: new leaders keep failing within seconds; short interruptions keep recurring; or the
+    leader is simply missing. The first two fire at once, because their histories have already waited.
+    """
     quorum = seen.quorum
     if quorum is None or quorum.lost:
         return
@@ -94,14 +112,17 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _leaders_keep_failing(seen: CheckInput) -> bool:
+    """Return whether leaders keep replacing each other, or an outage goes on after a short-lived leader."""
     elections = seen.trends.elections
     is_unserved = seen.leader.exists is False or seen.known.requests_fail
     return elections.changing_since is not None or (is_unserved and elections.keep_failing)
 
 
 def _why_no_leader(seen: CheckInput) -> Finding:
+    """Return a finding with the first cause that fits a missing leader. It has no cause if none fits."""
     state, has_seal = seen.state, seen.sidecar.profile.has_seal
-    # One commit proves no election: the last packet of the old leader can arrive at any time.
+    # Commits without a named leader show that Raft has elected one. That takes two commits, because the last
+    # packet of the old leader can arrive at any time.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in seen.voters if (peer, Sign.DISK_WAS_FULL) in seen.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
@@ -117,7 +138,7 @@ def _why_no_leader(seen: CheckInput) -> Finding:
 
 
 def _with_sign(seen: CheckInput) -> Finding | None:
-    """Return the voters with the first cause of which there is a sign, if that can prevent an election."""
+    """Return a finding with the first cause in ``PREVENT_ELECTIONS`` that is observed, and its voters."""
     for cause in PREVENT_ELECTIONS:
         if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
             return Finding(cause=cause, members=voters, detail=causes.details(seen, voters))
@@ -151,21 +172,24 @@ NO_LEADER: Final = HealthCheck(
 
 
 def _leader_stalled(seen: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if the leader is stalled: its main loop or its whole process hangs."""
     member = seen.failing.get(seen.leader.id or _last_leader_if_stalled(seen))
     if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
         return
     if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
-        # Its heartbeats continue, so its followers elect no other leader: don't wait for that.
+        # Only the main loop hangs. The leader's heartbeats continue, so the followers elect no other leader,
+        # and the page need not wait for an election.
         yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
     else:
         yield Finding(peer=member.server.id, since=member.detected.since)
 
 
 def _last_leader_if_stalled(seen: CheckInput) -> str:
-    """Return the last leader if its main loop hangs, and no source names a leader any longer.
+    """Return the id of the last known leader if its main loop hangs, and it may still lead. Else empty.
 
-    Some followers ask the leader who leads. So they lose its name when its API hangs too, although its
-    heartbeats still prevent an election.
+    This is for the case that no source names a leader any longer. In some systems, a follower asks the leader
+    who leads. So it loses the name when the leader's API hangs too, although the leader's heartbeats still
+    prevent an election.
     """
     last = seen.state.node.leader_id
     is_stalled = last in seen.failing and seen.failing[last].detected.reason is Reason.MAIN_LOOP_SILENT
@@ -229,7 +253,10 @@ _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
 
 
 def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if clients can't write, although it stays leader. One cause is enough."""
+    """Yield a finding if clients can't write, although the leader stays leader.
+
+    Several faults can cause that. Only the first one that is found is reported.
+    """
     gossip = (
         Finding(peer=peer, cause=connections.GOSSIP_OF_LEADER)
         for peer in connections.failed_in_gossip(seen)
@@ -248,17 +275,19 @@ def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the leader if the write probes fail for longer than a failover, and no other page says why.
+    """Yield a finding if the write probes fail for longer than a failover, and no other page says why.
 
-    For example, a server that has lost its encryption key has a healthy Raft, and refuses the writes. After
-    an election or another outage, the leader first gets time to take over. Otherwise, the last second of a
-    long outage would page again.
+    For example, a server that has lost its encryption key has a healthy Raft, but refuses all writes.
+
+    After an election or another outage, the leader first gets ``_TAKES_OVER`` seconds. Otherwise, the last
+    second of a long outage would page again.
     """
     since, leader = seen.trends.probes.failing_since, seen.known.any_leader
     if since is None or leader is None or leader not in seen.state.members:
         return
     free_since = max(seen.state.node.leader_since, seen.other_outage_at)
-    # It is never pending: the other causes of this check would inherit its start, and fire too early.
+    # The finding appears only when it is due, and is never pending. All causes of this check share one timer,
+    # so the other causes would inherit its start, and fire too early.
     if seen.now - since >= _FAILOVER and seen.now - free_since >= _TAKES_OVER:
         yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
 
@@ -271,20 +300,29 @@ def _refuses_clients(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _no_commits(seen: CheckInput) -> Iterator[Finding]:
-    """Yield this node if it commits nothing, and no other page says why. RaftCommitStalled is a ticket."""
+    """Yield this node if it leads and commits nothing, and neither a stall nor a lost quorum explains that.
+
+    ``commit_stalled`` detects this, but only opens a ticket. This finding turns it into a page.
+    """
     own = seen.state.node.id or ""
     if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
         yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
 
 
 def _unserved(seen: CheckInput) -> Iterator[Finding]:
-    """Yield this node if its Raft works, and no other one leads. Its API may report nothing at all."""
+    """Yield this node if its Raft works, but its server does not answer the requests that need a leader.
+
+    The node's API may be too hung to report its role. So it is enough that no other node reports that it
+    leads.
+    """
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
+    # This kind of API waits for the other members, so a failing member explains a slow answer.
     if seen.failing and seen.sidecar.api_may_wait:
         return
     since = max(node.unserved_since, own.detected.since)
+    # The request has been unanswered for longer than a busy leader needs, and that result is recent.
     waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
         cause = _AUDIT if seen.sidecar.profile.has_seal else None
@@ -295,7 +333,10 @@ def _unserved(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _can_tell_service(seen: CheckInput, finding: Finding) -> bool:
-    """Return whether the source that has shown an unresponsive leader still works."""
+    """Return whether the sidecar has the evidence that would show the end of a ``leader_unresponsive``.
+
+    Which evidence that is depends on the cause of the earlier ``finding``.
+    """
     node = seen.state.node
     if finding.cause is PROBES_FAIL:
         return seen.trends.probes.work or not seen.trends.probes.is_on
@@ -423,7 +464,10 @@ _UNTRUSTED: Final = Cause(
 
 
 def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if no sidecar names a leader, and no other check explains that."""
+    """Yield a finding if no sidecar names a leader, and no other check explains why.
+
+    For example, all servers are sealed, or they all reject the sidecars' token.
+    """
     state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
     if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
         return
@@ -434,6 +478,7 @@ def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _why_blind(sidecar: SidecarStatus) -> Finding:
+    """Return a finding with the reason why this sidecar can't see a leader through its node's API."""
     if sidecar.node_failure == "sealed":
         return Finding(cause=ALL_SEALED)
     if sidecar.has_not_joined:
@@ -448,7 +493,11 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
 
 
 def _sees_enough(seen: CheckInput) -> bool:
-    """Return whether another check has the answer, or a quorum works in a set-up that shows no leader."""
+    """Return whether ``writes_unknown`` is unnecessary, although no sidecar names a leader.
+
+    That is so if another check already reports the outage. It is also so if a quorum of voters takes part, in
+    a set-up whose sources never show a leader.
+    """
     quorum, own = seen.quorum, seen.state.own
     if quorum is None:
         return False

@@ -1,4 +1,8 @@
-"""The checks of the members and of the log that they share. The cluster works, with less reserve."""
+"""The checks of single members, and of the replication and commits of the log.
+
+All of them are warnings, and open a ticket. If such a problem uses up the failure tolerance or blocks writes,
+a check in ``quorum.py`` or ``leader.py`` pages.
+"""
 
 from __future__ import annotations
 
@@ -42,21 +46,28 @@ from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
 
 _BEHIND: Final = 15.0
-"""Seconds that the log of a follower can be behind that of the leader."""
+"""Seconds by which a follower's log may be behind the leader's before the follower counts as lagging."""
 
 _RELAYED: Final = 10.0
 """Seconds in which a new sidecar learns the unverified problems from the others."""
 
 _WITHOUT_ENTRIES: Final = 9.5
-"""Seconds. Some followers report their log every 5 s, so the third report with the same index is enough.
+"""Seconds for which a member's log must stand still behind the leader's to count as stalled.
 
-After failures, the leader waits for up to 10.24 s until it sends entries to a follower again. But a follower
-that returns is online only after 3 T. After an interruption of less than T, the leader waits much less.
+Some followers report their log only every 5 s. With this value, the third report with the same index is
+enough.
+
+After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That raises no
+false alert, because a follower that returns is online only after 3 T. After an interruption of less than T,
+the leader waits much less.
 """
 
 
 def _in_state(seen: CheckInput, states: Collection[State]) -> Iterator[Finding]:
-    """Yield the members in one of these states, with the reason."""
+    """Yield a finding for each member that is in one of these states, with its cause.
+
+    A member is left out if it is proven to take part, or if a firewall of this host may explain its state.
+    """
     for peer, member in seen.failing.items():
         detected = member.detected
         if detected.state not in states or seen.is_refuted(peer) or may_be_blocked_here(seen.known, member):
@@ -128,6 +139,7 @@ _NOT_APPLYING: Final = Cause(
 
 
 def _peer_stalled(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the followers that are stalled, or that apply no entries. A stalled leader has its own checks."""
     stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in seen.faults.not_applying)
     return (
         finding for finding in (*stuck, *_in_state(seen, {State.STALLED})) if finding.peer != seen.leader.id
@@ -135,7 +147,11 @@ def _peer_stalled(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _can_tell_applying(seen: CheckInput, finding: Finding) -> bool:
-    """Only a member's own sidecar sees its state machine. ``UnobservedMembers`` follows its main loop."""
+    """Return whether the sidecar would notice that a member's hung state machine works again.
+
+    Only the member's own sidecar sees the state machine, so the others need its report. For a stall with
+    another cause, the answer is always yes: ``UnobservedMembers`` handles those.
+    """
     if finding.cause is not _NOT_APPLYING:
         return True
     if finding.peer == seen.state.node.id:
@@ -177,7 +193,11 @@ PEER_STALLED: Final = HealthCheck(
 
 
 def _replication_stalled(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the members whose last report shows the same log as their first one after the leader had more."""
+    """Yield the members whose logs do not grow, although the leader has more entries.
+
+    The time is measured up to the member's last known log position, and not up to the present. So an old
+    position alone raises nothing.
+    """
     for peer, member in seen.state.members.items():
         exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
@@ -289,7 +309,10 @@ def _flapping(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _crashes_daily(seen: CheckInput, member: Member) -> bool:
-    """A slow crash loop can stay within the restart time."""
+    """Return whether a member went offline four times within a day, and rolling restarts do not explain it.
+
+    If such a member is back within the restart time each time, no other alert reports its crashes.
+    """
     return member.fails_daily(seen.now) and not is_rolling_restart(seen.known, member)
 
 
@@ -297,7 +320,7 @@ _WHY_OFFLINE: Final = (
     "Run raft-exporter doctor on {member} to look for a panic or an OOM kill. "
     "Otherwise, check the CPU, disk and network. Planned restarts need no action."
 )
-"""A member also goes offline if it hangs, or is cut off."""
+"""The step for a member that keeps going offline. The reason can be a crash, a hang or the network."""
 PEER_FLAPPING: Final = HealthCheck(
     name="peer_flapping",
     alert="RaftPeerFlapping",
@@ -315,7 +338,10 @@ PEER_FLAPPING: Final = HealthCheck(
 
 
 def _peer_unreachable(seen: CheckInput) -> Iterator[Finding]:
-    """A later finding about the same member replaces an earlier one, because it is more precise."""
+    """Yield the members that run, but that some nodes can't reach.
+
+    There can be several findings about one member. The last one counts, so the more precise ones come later.
+    """
     state = seen.state
     not_following = [peer for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
     hold = state.thresholds.join_grace + REJOIN_TIME
@@ -325,7 +351,8 @@ def _peer_unreachable(seen: CheckInput) -> Iterator[Finding]:
     asymmetric = _in_state(seen, {State.ASYMMETRIC})
     findings = [finding for finding in asymmetric if finding.peer not in state.identities.at_loopback]
     findings += connections.broken(seen)
-    # If this node has lost the leader of a working cluster, it is the broken end of each link.
+    # If this node does not follow the leader of a working cluster, the fault is at this end of each link. So
+    # it blames no other member.
     is_cut_off = bool(findings) and following(seen.known).get(state.node.id or "") is False
     yield from (finding for finding in findings if not is_cut_off or finding.peer == state.node.id)
 
@@ -351,6 +378,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
 
 
 def _follower_lagging(seen: CheckInput) -> Iterator[Finding]:
+    """If this node leads, yield the followers that stay far behind, or take too long for a snapshot."""
     state = seen.state
     if state.role(seen.now) is not Role.LEADER:
         return
@@ -403,7 +431,10 @@ def _term_too_high(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _can_tell_terms(seen: CheckInput, finding: Finding) -> bool:
-    """Return whether both terms are known. A sidecar compares a member's term with that of its own node."""
+    """Return whether the sidecar can compare a member's term with the leader's.
+
+    It uses its own node's term for the leader's, so it can't tell that about its own node.
+    """
     known = seen.status and seen.status.term, seen.state.members[finding.peer].term, seen.leader.exists
     return finding.peer != seen.state.node.id and None not in known
 
@@ -435,6 +466,7 @@ def _leader_unstable(seen: CheckInput) -> Iterator[Finding]:
     if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
         detail = f"That happened {changes} times in the last 15 minutes."
         stops = {each.server.id: each.stops_since(seen.now - CHURN) for each in seen.state.members.voters}
+        # Servers that went offline can explain more than half of the changes.
         if 2 * sum(stops.values()) > changes:
             yield Finding(detail=detail, cause=_LEADERS_STOP, members=[peer for peer in stops if stops[peer]])
         else:
@@ -462,7 +494,11 @@ _INVALID_CERTIFICATES: Final = (
 
 
 def _certificate_expiring(seen: CheckInput) -> Iterator[Finding]:
-    """A later finding about the same member replaces an earlier one."""
+    """Yield the members with a certificate that expires soon, or is already invalid.
+
+    Of several findings about one member, the last one counts. So the certificate that expires first comes
+    last, and an invalid one comes after that.
+    """
     for peer, left, lifetime in sorted(_certificates(seen), key=lambda row: -row[1]):
         if expires_soon(left, lifetime):
             yield Finding(peer=peer, detail=f"It expires in {in_words(left)}.")
@@ -481,7 +517,11 @@ def _certificates(seen: CheckInput) -> Iterator[tuple[str, float, float | None]]
 
 
 def _can_tell_expiry(seen: CheckInput, finding: Finding) -> bool:
-    """Return whether the member's certificates are known. A cause rests on the signs of any sidecar."""
+    """Return whether the sidecar would notice the renewal of a member's certificate.
+
+    For a certificate that expires soon, the sidecar must know the expiry date. A finding with a cause is
+    about an invalid certificate, which the signs of any sidecar show.
+    """
     if finding.cause is not None:
         return True
     may_be_of_api = finding.peer == seen.state.node.id and seen.state.is_api_down

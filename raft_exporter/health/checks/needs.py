@@ -1,4 +1,8 @@
-"""What the health checks need to see. Without it, a check can't detect its problem, and says so."""
+"""Says which evidence each health check needs, and whether this sidecar has it.
+
+Without its evidence, a check can't detect its problem. ``problems/cant_tell.py`` then lists the check as one
+on which the sidecar abstains, and ``doctor`` shows the advice from this module on how to add the source.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from raft_exporter.health.checks.check import CheckInput, Finding, Need
 from raft_exporter.health.inputs.profile import Profile
 
 _RECENT: Final = 30.0
-"""Seconds. Every source reports more often."""
+"""Seconds for which evidence from a source counts as recent. Every source reports more often than that."""
 _PROBE_ALL: Final = "let the sidecar probe the Raft port of each member, with probe.tls if it uses TLS"
 _DESCRIBE: Final = (
     "add --system NAME, or describe the status endpoint of the program (node.api.kind: json), or embed the "
@@ -43,7 +47,11 @@ def _leads(seen: CheckInput) -> bool:
 
 
 def _has_leaders_report(seen: CheckInput) -> bool:
-    """Return whether the leader's sidecar reports. A set-up without reports lacks nothing that it had."""
+    """Return whether the leader's sidecar sends reports, or no report from it is expected.
+
+    No report is expected if the leader is unknown or is this node, if this sidecar has just started or was
+    paused, or if no other sidecar has ever answered.
+    """
     state, leader = seen.state, seen.state.members.get(seen.leader.id or "")
     if leader is None or leader is state.own or seen.now - leader.sidecar_at < state.thresholds.gone_after:
         return True
@@ -53,10 +61,12 @@ def _has_leaders_report(seen: CheckInput) -> bool:
 
 
 def _commits(seen: CheckInput) -> bool:
+    """Return whether the node shows its commits. Only the leader has to."""
     return has_commits(seen, Finding()) or not _leads(seen)
 
 
 def _timers(seen: CheckInput) -> bool:
+    """Return whether a source delivers the commit times. Only the leader's sidecar needs them."""
     node = seen.state.node
     heard = Timer.COMMIT in node.timers or seen.now - node.telemetry_at < _RECENT
     return heard or not _leads(seen)
@@ -72,7 +82,11 @@ def _terms(seen: CheckInput) -> bool:
 
 
 def _certificates(seen: CheckInput) -> bool:
-    """Return whether the API shows a certificate, or no port refuses the probes as TLS would."""
+    """Return whether the sidecar can see when the certificates expire, or has no sign that TLS is in use.
+
+    The API can show a certificate. Without that, a Raft port that closes the probes suggests TLS, with a
+    certificate that the sidecar can't see.
+    """
     if seen.sidecar.api_certificate or (seen.sidecar.profile.has_seal and seen.status):
         return True
     others = (member for member in seen.state.members.values() if not member.probes[ProbeKind.TCP].total)
@@ -176,7 +190,7 @@ WORKING_CODE: Final = Need(
     "report this bug, with the error in the sidecar log",
     lambda _: True,
 )
-"""What a check lacks if its condition raises an exception."""
+"""A stand-in need for a check whose condition has raised an exception. It is listed like a missing source."""
 EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",
@@ -186,20 +200,22 @@ EXPECTED_VOTERS: Final = Need(
 
 _OF_API: Final = (MAIN_LOOPS, LOGS, LEADER, COMMITS, REQUESTS, TERMS, SNAPSHOTS)
 WHILE_API_IS_DOWN: Final = {need.name: FIX_API for need in (*_OF_API, COMMIT_TIMES, DISK, EXPECTED_VOTERS)}
-"""The advice by the name of the need, while the API does not answer: no other setting helps then."""
+"""The advice for each need, by its name, while the node's API is down. No other setting helps then."""
 
 _ADD_SINK: Final = "give observer.Sink() to the go-metrics of hashicorp/raft (observer/README.md)"
 WITH_OBSERVER: Final = {need.name: CHECK_OTHERS for need in (MAIN_LOOPS, LOGS, TERMS)}
+"""The advice for each need, by its name, while an observer is connected."""
 WITHOUT_SINK: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: f"a hung disk is not detected: {_ADD_SINK}",
     COMMIT_TIMES.name: _ADD_SINK,
 }
+"""The advice for each need if an observer is connected, but its sink gets none of Raft's metrics."""
 WITH_SEVERAL_GROUPS: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: "a hung disk is not detected, because this process has several Raft groups: run one "
     "group in each process, or use plain TCP, or TLS with probe.tls",
     COMMIT_TIMES.name: "run one Raft group in each process: go-metrics does not name the group",
 }
-"""The advice by the name of the need, while an observer is connected."""
+"""The advice for each need if an observer is connected, and its process runs several Raft groups."""
 
 
 def add_statsd(profile: Profile) -> str:
@@ -212,7 +228,7 @@ def add_statsd(profile: Profile) -> str:
 
 
 def with_access(profile: Profile, *, has_telemetry: bool) -> dict[str, str]:
-    """Return the advice by the name of the need, for a sidecar that the API refuses nothing."""
+    """Return the advice for each need, by its name, for a sidecar that has full access to its node's API."""
     advice = {need.name: CHECK_OTHERS for need in _OF_API}
     lacking = () if has_telemetry else (MAIN_LOOPS.name, COMMIT_TIMES.name)
     return advice | dict.fromkeys(lacking, add_statsd(profile))

@@ -1,4 +1,7 @@
-"""The checks of the node beside the sidecar, and of the sidecar itself."""
+"""The checks of the node beside the sidecar, and of the sidecar itself.
+
+No other sidecar can detect these problems, so the report of this one is enough for an alert.
+"""
 
 from __future__ import annotations
 
@@ -31,7 +34,10 @@ from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.standing import Absence
 
 _UNSAVED: Final = 100_000
-"""Log entries since the last snapshot: more than ten times what hashicorp/raft and its products expect."""
+"""The number of log entries since the last snapshot above which a node seems to take no snapshots.
+
+That is more than ten times what hashicorp/raft and its products expect.
+"""
 
 
 def _node_isolated(seen: CheckInput) -> Iterator[Finding]:
@@ -107,6 +113,7 @@ _ID_TWICE: Final = Cause(
 
 
 def _address_changed(seen: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if this node uses a different address from the one in the Raft configuration."""
     node, own = seen.state.node, seen.state.own
     address = node.opinion.address or node.address
     if (
@@ -116,7 +123,8 @@ def _address_changed(seen: CheckInput) -> Iterator[Finding]:
     ):
         return
     detail = f"It uses {address}, but the Raft configuration has {own.server.address}."
-    # If a leader reaches this node, also itself, the address is only written in another way.
+    # If a leader reaches this node at the configured address, both are only spellings of the same address.
+    # That includes this node as the leader, whose own sidecar probes that address.
     leads_unreachable = seen.state.role(seen.now) is Role.LEADER and (
         own.evidence.unanswered or own.evidence.refusals
     )
@@ -260,10 +268,12 @@ _OWN_CERTIFICATE: Final = Cause(
 
 
 def _source_down(seen: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if the sidecar gets no data from a source, although its server is not down."""
     own, down = seen.state.own, _down_sources(seen)
     is_down = seen.sidecar.introduction.is_down if own is None else own.detected.state in DOWN
     if is_down or seen.state.was_removed:
-        return  # that has an alert of its own
+        # A server that is down or removed has an alert of its own.
+        return
     if expired := seen.sidecar.expired_api_file:
         yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(seen.sidecar.unix_time))
     elif cause := _BAD_CERTIFICATES.get(seen.sidecar.api_sign):
@@ -384,16 +394,18 @@ _SIDECAR_SILENT: Final = Cause(
 
 
 def _is_unexplained(seen: CheckInput, peer: str) -> bool:
-    """Return whether the probes leave a member unknown, and no other check is about that member."""
+    """Return whether the probes leave a member's state unknown, and no other check reports the reason."""
     member = seen.state.members[peer]
     return (
         member.detected.state is State.UNKNOWN
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
         and not member.removed
+        # ``peer_unreachable`` reports these three faults.
         and member.probe_sign is not Sign.UNRESOLVED
         and peer not in seen.state.identities.at_loopback
         and not (peer in seen.voters and seen.voters[peer].absence is Absence.NOT_FOLLOWING)
+        # ``source_down`` of the member's own sidecar reports this one.
         and not _reports_api_down(seen, peer)
     )
 
@@ -451,12 +463,16 @@ STATE_UNKNOWN: Final = HealthCheck(
 
 
 def _other_clocks(seen: CheckInput) -> list[float]:
+    """Return by how many seconds the clock of each other sidecar with a credible report is ahead."""
     reporting = seen.state.reports.credible(seen.state.thresholds, seen.now)
     return [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
 
 
 def _clock_differs(seen: CheckInput) -> Iterator[Finding]:
-    """Yield this node if its clock differs from that of most hosts. Of two hosts, both differ."""
+    """Yield this node if its clock differs from the clocks of most other hosts.
+
+    With only two hosts, both sidecars report the problem.
+    """
     others = _other_clocks(seen)
     differing = [ahead for ahead in others if abs(ahead) >= CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):

@@ -1,4 +1,8 @@
-"""The checks of the quorum: it is lost or split, or one more failure loses it. Each of them pages."""
+"""The checks of the quorum: it is lost, one more failure would lose it, or there are two clusters.
+
+Each of them pages. ``quorum_lost`` and ``quorum_at_risk`` count the standings from ``health/voters``, and
+take the cause of each missing voter from ``causes.py``.
+"""
 
 from __future__ import annotations
 
@@ -32,16 +36,19 @@ from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 
 _RESTORE: Final = 18.0
-"""Seconds for which a majority may install a snapshot, as after the restore of a backup."""
+"""Seconds that ``quorum_lost`` waits while a majority installs a snapshot, as after restoring a backup."""
 
 _LINK_REPAIR: Final = 10.0
-"""Seconds that a broken link gets in addition to those of a dead voter: TCP is slow to notice a repair."""
+"""Seconds by which the page for a broken link waits longer than the page for a dead voter.
+
+TCP is slow to notice that a link works again.
+"""
 
 _PROMOTION: Final = 45.0
-"""Seconds that a removed server gets to join again, besides those for its restart."""
+"""Seconds that a removed server gets to join again and become a voter, in addition to ``raise_after``."""
 
 _NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
-"""The first step for crashes does not bring these voters back."""
+"""The causes that ``CRASHES`` can't stand for, because its first step would not bring these voters back."""
 
 
 def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
@@ -52,14 +59,17 @@ def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> s
 
 
 def _common(found: Collection[Cause | None]) -> Cause | None:
-    """Return the cause of all missing voters. Voters that crash are down and recovering in turn."""
+    """Return the one cause that all missing voters share. None if they have different causes.
+
+    Voters in a crash loop are down and recovering in turn, so ``CRASHES`` also stands for most other causes.
+    """
     if causes.CRASHES in found and _NO_CRASH.isdisjoint(found):
         return causes.CRASHES
     return next(iter(found)) if len(found) == 1 else None
 
 
 def _for_quorum(cause: Cause, warning: str) -> Cause:
-    """Return the cause of missing voters, with a sentence that protects the remaining ones."""
+    """Return a cause whose step ends with ``warning``, a sentence that protects the remaining voters."""
     return replace(cause, step=f"{cause.step} {warning}")
 
 
@@ -72,18 +82,26 @@ _INSTEAD: Final = {
     causes.REMOVED: replace(causes.REMOVED, step=_PLAN),
     causes.NOT_JOINED: replace(causes.NOT_JOINED, step=f"{NO_INIT} Joining needs a leader. {_PLAN}"),
 }
-"""A cluster without a quorum has no leader, and can't add or remove members."""
+"""Replacements for the causes whose usual texts are wrong while the quorum is lost.
+
+A cluster without a quorum has no leader, and can't add or remove members.
+"""
 _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
 }
+"""The causes with which a voter may never return. Their steps end with ``LAST_RESORT``."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
-"""A notification is sent once, so it needs this step from the start."""
+"""The last sentences of the step for a lost quorum: what to do if the voters can't return.
+
+A notification is sent only once, so it must have this advice from the start.
+"""
 _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(_INSTEAD.get(cause, cause), LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA)
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
+"""The variant of each cause for ``quorum_lost``."""
 _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
@@ -92,6 +110,7 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.NO_POD: "Find out why Kubernetes does not run {member}.",
     causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
 }
+"""Short steps that can be joined into one, if the lost voters have different causes."""
 _UNTIL: Final = {
     causes.REPLACED: "Do not restart {others} until that is done.",
     causes.REMOVED: "Do not restart {others}.",
@@ -103,9 +122,14 @@ _UNTIL: Final = {
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(cause, _UNTIL.get(cause, _NO_RESTART)) for cause in causes.LOST
 }
+"""The variant of each cause for ``quorum_at_risk``. Its step warns against restarting the other voters."""
 
 
 def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if too few voters remain for a majority.
+
+    The finding gets more time if there would be a majority with the voters that are only catching up.
+    """
     quorum = seen.quorum
     if quorum is not None and quorum.lost and not _commits(seen) and not _may_be_twin(seen):
         voters = {peer: voter for peer, voter in seen.voters.items() if seen.state.members[peer].is_voter}
@@ -123,7 +147,10 @@ def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _step_for_each(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
-    """Return the step for voters with different simple causes. Otherwise, it is empty."""
+    """Return one step that has a short instruction for each cause of the lost voters.
+
+    The text is empty if they all have the same cause, or if a cause has no short instruction.
+    """
     if len(found) < 2 or not found.keys() <= _SHORT_STEPS.keys():
         return ""
     steps = (seen.about(*found[cause]).step(step) for cause, step in _SHORT_STEPS.items() if cause in found)
@@ -131,7 +158,7 @@ def _step_for_each(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]
 
 
 def enough_of(lost: int, needed: int) -> str:
-    """Return how many of several lost voters must return."""
+    """Return a sentence that says how many of the ``lost`` voters must return. Empty for a single voter."""
     if lost < 2 or needed < 1:
         return ""
     if needed >= lost:
@@ -140,7 +167,10 @@ def enough_of(lost: int, needed: int) -> str:
 
 
 def _time_to_catch_up(seen: CheckInput) -> float:
-    """Return the time for a snapshot if there is a leader to send it, and else that for an election."""
+    """Return the seconds that ``quorum_lost`` waits for voters that are back, but still catching up.
+
+    With a leader, that is the time to send a snapshot. Without one, it is the time for an election.
+    """
     has_restarted = seen.absent.get(seen.leader.id or "") is Absence.CATCHING_UP
     return seen.state.thresholds.no_leader_after if seen.leader.exists is False or has_restarted else _RESTORE
 
@@ -151,7 +181,11 @@ def _commits(seen: CheckInput) -> bool:
 
 
 def _may_be_twin(seen: CheckInput) -> bool:
-    """Return whether the leader sends this node's entries to another address. A copy of it can store them."""
+    """Return whether another server may have taken this node's place, in a cluster that still has a leader.
+
+    The Raft configuration has a different address for this node's id, so the leader sends the entries there.
+    A copy of this node may store them, and the quorum is then not lost.
+    """
     node, own = seen.state.node, seen.state.own
     is_elsewhere = own is not None and differ(node.opinion.address or node.address, own.server.address)
     return is_elsewhere and seen.known.reported_leader is not None
@@ -237,7 +271,7 @@ UNNAMED_LINK: Final = Cause(
     "Check the routes and firewalls between the voters. Do not restart any voter until that is fixed.",
     "Some voters can't reach each other.",
 )
-"""A broken link that other sidecars report, and whose ends this one does not know."""
+"""The cause for a broken link that other sidecars report, if this sidecar does not know its two ends."""
 
 
 def remaining_voters(seen: CheckInput) -> set[str]:
@@ -247,7 +281,13 @@ def remaining_voters(seen: CheckInput) -> set[str]:
 
 
 def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
-    """A voter with an override uses up failure tolerance, but does not raise the check alone."""
+    """Yield a finding if one more failure would stop writes, although the cluster is meant to tolerate one.
+
+    There are three cases: voters are missing; voters have left, so that fewer than three remain; or broken
+    links would prevent the next election.
+
+    A voter with an override uses up failure tolerance, but does not raise the problem by itself.
+    """
     state, quorum = seen.state, seen.quorum
     if quorum is None or quorum.lost:
         return
@@ -263,7 +303,10 @@ def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
 
 
 def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
-    """A server that has joined again fills its seat only when it votes. Before that, it has to catch up."""
+    """Return the finding for voters that have left the cluster, and whose seats are still ``vacant``.
+
+    A server that has joined again fills its seat only when it votes. Before that, it gets time to catch up.
+    """
     peers = tuple(seat.id for seat in vacant)
     are_members = all(peer in seen.state.members for peer in peers)
     behind = _common({causes.why_behind(seen, peer) for peer in peers}) if are_members else None
@@ -278,10 +321,18 @@ def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
 
 
 def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
-    """The page waits for voters that are on their way back, if their return restores the tolerance."""
+    """Return the finding for ``missing`` voters that leave the cluster without failure tolerance.
+
+    ``beyond_tolerance`` is how many voters are missing beyond the point where the tolerance reaches 0.
+
+    The page waits for voters that are on their way back, if their return restores the tolerance. For example,
+    n1 of five voters is dead, and n2 is catching up: the page waits for n2. A voter in a crash loop pages at
+    once.
+    """
     late = [peer for peer, absence in missing.items() if absence is Absence.NOT_FOLLOWING]
     if len(late) <= beyond_tolerance and len(late) < len(missing):
-        # Either they only need a moment after an election, or writes fail, and the outage pages.
+        # Do not name the voters that merely do not follow the leader. Either they only need a moment after an
+        # election, or writes fail, and then the outage pages.
         missing = {peer: absence for peer, absence in missing.items() if peer not in late}
         beyond_tolerance -= len(late)
     thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
@@ -300,7 +351,7 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
 
 
 def _time_to_return(seen: CheckInput, peer: str, absence: Absence) -> float:
-    """Return the seconds that a missing voter gets, besides those for its restart."""
+    """Return the seconds that a missing voter gets to return, in addition to the check's ``raise_after``."""
     thresholds = seen.state.thresholds
     if absence is Absence.CATCHING_UP or _is_next(seen, peer):
         return CATCH_UP_TIME
@@ -311,7 +362,11 @@ def _time_to_return(seen: CheckInput, peer: str, absence: Absence) -> float:
 
 
 def _is_next(seen: CheckInput, peer: str) -> bool:
-    """Return whether a voter has just stopped, soon after another one returned. Their times do not add up."""
+    """Return whether a voter has just stopped, soon after another voter returned, as in a rolling restart.
+
+    The problem can still be pending from the first voter's absence. Without more time, the two short absences
+    would add up to a page.
+    """
     member = seen.state.members[peer]
     away_for = member.without_contact(seen.now)
     if member.detected.state is not State.OFFLINE or away_for >= seen.state.thresholds.join_grace:
@@ -321,10 +376,11 @@ def _is_next(seen: CheckInput, peer: str) -> bool:
 
 
 def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
-    """Yield the ends of the broken links, if the next election can depend on them."""
+    """Yield a finding about the ends of broken links, if the next election could fail because of them."""
     broken = links.broken_links(seen.known, voters) if seen.faults.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
-        # With more voters, the link can be older than the failure that makes it matter.
+        # Count from the break of the link only if no voter is missing. Otherwise, the link can be older than
+        # the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
         yield Finding(
             since=since, hold=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
@@ -334,7 +390,8 @@ def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterat
 def _may_be_one_way(seen: CheckInput) -> bool:
     """Return whether a broken link may still work in the other direction, which is enough for an election.
 
-    The sidecar at one end may lack the report of the other end. The leader's sidecar has both, so it decides.
+    The sidecar at one end may lack the report from the other end. The leader's sidecar has both reports, so
+    the link counts as broken only if that sidecar finds ``quorum_at_risk`` too.
     """
     of_leader = links.recent_reports(seen.known).get(seen.leader.id or "")
     if of_leader is None:

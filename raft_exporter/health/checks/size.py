@@ -1,4 +1,8 @@
-"""Whether the cluster has as many voters as it is meant to have."""
+"""Checks whether the cluster has as many voters as it should: the condition of ``voters_missing``.
+
+The roster (``cluster/roster.py``) says how many voters there should be. The check itself is in
+``members.py``.
+"""
 
 from __future__ import annotations
 
@@ -27,17 +31,29 @@ _SHRUNK: Final = Cause(
 CAUSES: Final = (_NOT_PROMOTED, _SHRUNK)
 
 _SHRINKING: Final = 600.0
-"""Seconds for which a cluster that can still lose a voter may be smaller after an orderly leave."""
+"""Seconds until the ticket if voters have left in an orderly way, and at least three remain.
+
+Such a cluster can still tolerate a failure, so the ticket waits longer than usual.
+"""
 
 
 def too_small(seen: CheckInput) -> Iterator[Finding]:
-    """Compare the voters with the roster. Each finding is about the vacant seats, if they explain it."""
+    """Yield a finding if the cluster has fewer voters than it should.
+
+    If the vacant seats explain the whole difference, the finding names their members. Overrides of those
+    members can then mute it.
+    """
     roster, voters = seen.state.roster, len(seen.state.members.voters)
     vacant = tuple(roster.vacancies) if voters + len(roster.vacancies) >= roster.size else ()
     return (finding._replace(members=vacant) for finding in _too_small(seen))
 
 
 def _too_small(seen: CheckInput) -> Iterator[Finding]:
+    """Yield the finding of :func:`too_small`, without its members.
+
+    There are three cases: ``cluster.expected_voters`` is set; a server waits for its promotion to voter; or
+    the cluster is smaller than its roster suggests.
+    """
     state, configured = seen.state, seen.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
@@ -50,7 +66,8 @@ def _too_small(seen: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
-        # A sidecar that is newer than the removal of a failed voter knows only its seat.
+        # A sidecar that started after the removal of a failed voter knows only its vacant seat. If another
+        # sidecar reports that voter as offline, that problem already explains the missing voter.
         failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
         if any(_is_reported_offline(seen, peer) for peer in failed):
             return
@@ -71,6 +88,7 @@ def _after_promotion(seen: CheckInput, waiting: Sequence[str], detail: str) -> F
 
 
 def _count(seen: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
+    """Return sentences with the number of voters, the non-voters, and the failed voters that were removed."""
     voters = len(seen.state.members.voters)
     count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
     vacancies = seen.state.roster.vacancies
