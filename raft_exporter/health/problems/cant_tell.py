@@ -1,4 +1,9 @@
-"""What one sidecar can't tell, and why. Its report is then no evidence that a problem has ended."""
+"""Finds the checks and members for which this sidecar can't tell whether there is a problem, and why.
+
+A problem that is missing from a report normally counts as a vote that it has ended. That would be wrong if
+the sidecar has just started, or has lost the source that showed the problem. So its report also lists what it
+can't tell, and ``verdict/ballot.py`` reads that list.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +24,10 @@ _NEEDED_BY: Final = {
 } | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
 
 _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
-"""A member in these states has another problem, which replaces the one without a source."""
+"""The states in which a member has a problem of its own.
+
+That problem replaces an earlier one whose source is lost, so the earlier one need not stay unverified.
+"""
 
 
 class CantTell:
@@ -27,7 +35,7 @@ class CantTell:
 
     def __init__(self) -> None:
         self.missing_sources: dict[Need, list[HealthCheck]] = {}
-        """The checks that each missing source limits."""
+        """Each need that is not met, with the checks that depend on it."""
         self.errors: dict[str, Exception] = {}
         """The exception of each check that failed in the last update. The other checks go on."""
         self.members: set[str] = set()
@@ -41,16 +49,17 @@ class CantTell:
 
     @property
     def checks(self) -> dict[str, WhyCantTell]:
-        """The reason for each check, by name."""
+        """The checks for which the sidecar can't tell, by name, each with the reason."""
         return self._checks | dict.fromkeys(self.errors, WhyCantTell.INTERNAL_ERROR)
 
     def update(
         self, seen: CheckInput, waiting: Mapping[Key, float], silent: Iterable[Problem], *, has_started: bool
     ) -> None:
-        """Find the reasons.
+        """Find the checks and the members about which the sidecar can't tell at present.
 
-        ``waiting`` has the start of each true condition that has not fired. ``silent`` are the open
-        problems that do not fire at this sidecar, although its ballot can end them.
+        ``waiting`` has the problems whose condition is true but that do not fire yet, each with its start.
+        ``silent`` are the ledger's open problems that do not fire at this sidecar, and that its ballot could
+        resolve. ``has_started`` is whether the cluster has had time to start.
         """
         self.missing_sources = {
             need: checks for need, checks in _NEEDED_BY.items() if has_started and not need.is_met(seen)
@@ -66,11 +75,11 @@ class CantTell:
                 if problem.check.is_stall and problem.peer == seen.state.node.id:
                     self.members.add(problem.peer)  # the other sidecars depend on this one's source
             elif problem.check.can_tell and problem.phase is Phase.UNVERIFIED and problem.key in waiting:
-                self._checks[problem.check.name] = (
-                    WhyCantTell.WARMING_UP
-                )  # the source is back, as is the fault
+                # The source is back, and shows the fault again. The problem must stay open until it fires.
+                self._checks[problem.check.name] = WhyCantTell.WARMING_UP
 
     def _warming_up(self, seen: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
+        """Return the names of the checks that have no result yet, because the sidecar needs more time."""
         if self._may_have_missed_fault(seen):
             self._cold_at = dict.fromkeys(BY_NAME, seen.now)
         for check in _SLOW_CHECKS:
@@ -86,7 +95,11 @@ class CantTell:
         return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older | without_members
 
     def _may_have_missed_fault(self, seen: CheckInput) -> bool:
-        """Return whether a fault from before the last start, pause or isolation could still be unnoticed."""
+        """Return whether a fault from before the sidecar's last start, pause or isolation may be undetected.
+
+        That is possible until the sidecar has seen all members online, or the slowest detection has had its
+        time.
+        """
         state, limits = seen.state, seen.state.thresholds
         if seen.is_whole and not state.has_just_woken(seen.now):
             self._whole_at = seen.now

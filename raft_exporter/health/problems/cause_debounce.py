@@ -1,6 +1,11 @@
-"""A new cause must last before it replaces a confirmed one. So a record ends with the incident's cause.
+"""Keeps the cause of a firing problem until a new cause has lasted for some seconds.
 
-A notification does not wait: the step for the old cause may be done.
+While a server is repaired, it passes through several causes: it is down, then sealed, then catching up.
+Without the delay, the record of the problem would end with the last of these, and not with the cause of the
+incident.
+
+Notifications do not wait. They use ``Problem.latest``, because the step for the old cause may be done
+already.
 """
 
 from __future__ import annotations
@@ -21,7 +26,10 @@ class CauseDebounce:
     def settled(
         self, found: Mapping[Key, Problem], before: Mapping[Key, Problem], seen: CheckInput
     ) -> dict[Key, Problem]:
-        """Return the problems that fire. Each keeps its cause from ``before`` until a new one has lasted."""
+        """Return the problems in ``found``, each with its old cause until the new one has lasted.
+
+        ``found`` are the problems that fire at this update, and ``before`` those of the previous update.
+        """
         self._since = {cause: self._since.get(cause, seen.now) for cause in map(_cause, found.values())}
         return {key: self._settled(problem, before.get(key, problem), seen) for key, problem in found.items()}
 
@@ -36,6 +44,7 @@ class CauseDebounce:
 
 
 def _are_in_time(peers: Iterable[str], seen: CheckInput) -> bool:
+    """Return whether all of these members that are returning are still within their time to catch up."""
     log = seen.trends.log
     return all(log.returns_for(peer, seen.now) <= CATCH_UP_TIME for peer in peers if peer in log.returning)
 
@@ -45,7 +54,10 @@ def _cause(problem: Problem) -> tuple[object, ...]:
 
 
 def _is_urgent(new: Problem, old: Problem, seen: CheckInput) -> bool:
-    """Return whether the old cause would give wrong advice, or is about other members."""
+    """Return whether the new cause must replace the old one at once.
+
+    That is so if the old cause would give wrong advice, or is about other members.
+    """
     if (new.abandoned, new.blocks_writes, new.restart) != (old.abandoned, old.blocks_writes, old.restart):
         return True
     members = set(old.members)

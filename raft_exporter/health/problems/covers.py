@@ -1,4 +1,9 @@
-"""Which alert hides which. The sidecar, ``raft_part_of`` and the inhibit rules all follow this table."""
+"""The table of which alert inhibits which, so that one incident sends one notification.
+
+Three things are made from it: Alertmanager's inhibit rules, the label ``raft_part_of``, and the sidecar's own
+decisions about which series to export and for how long. In the names of this package, an alert that inhibits
+another one "covers" it.
+"""
 
 from __future__ import annotations
 
@@ -7,25 +12,36 @@ from typing import Final, NamedTuple
 
 
 class Reach(Enum):
-    """Whose alerts a row hides."""
+    """Which instances of the target alerts a row inhibits."""
 
     CLUSTER = auto()
+    """All alerts with those names in the same cluster."""
     SAME_MEMBER = auto()
+    """Only the alerts about the member that the inhibiting alert is about."""
     MISSING_VOTERS = auto()
-    """Alertmanager can't compare the labels ``missing`` and ``peer``, so it applies this to the cluster."""
+    """Only the alerts about the voters that are missing.
+
+    Alertmanager can't compare the labels ``missing`` and ``peer``, so it applies such a row to the whole
+    cluster.
+    """
 
 
 class Cover(NamedTuple):
-    """While ``alert`` fires, the alerts that it ``hides`` send nothing."""
+    """One inhibit rule: while ``alert`` fires, the alerts in ``hides`` send no notification."""
 
     alert: str
     reach: Reach
     hides: tuple[str, ...]
     are_parts: bool = False
-    """They are consequences or milder forms, which a sidecar does not export. Other hidden alerts fire."""
+    """Whether the alerts in ``hides`` are "parts": consequences or milder forms of ``alert``.
+
+    A sidecar does not export a new part at all. Other inhibited alerts fire, and only Alertmanager holds them
+    back.
+    """
     source_matcher: str = ""
+    """A further Alertmanager matcher for the inhibiting alert. The sidecar ignores a row that has one."""
     target_matcher: str = ""
-    """Further conditions for Alertmanager. The sidecar ignores a row that has one."""
+    """A further Alertmanager matcher for the inhibited alerts. The sidecar ignores a row that has one."""
 
 
 _BEHIND: Final = "RaftReplicationStalled", "RaftFollowerLagging"
@@ -88,17 +104,18 @@ COVERS: Final = (
         Reach.CLUSTER,
         ("RaftLeaderUnresponsive", "RaftQuorumAtRisk", *_OF_MISSING_VOTER, *_OF_SIDECAR, "RaftStateUnknown"),
     ),
-    # The election after its first step can be slow.
+    # The step for a stalled leader is to kill it, and the election that follows can be slow.
     Cover("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
-    # Its API can hang too. RaftLeaderUnresponsive would hide that ticket, but is a part of this page.
+    # A stalled leader's API can hang too. RaftLeaderUnresponsive would inhibit the ticket about that, but it
+    # is a part of RaftLeaderStalled, and so does not fire.
     Cover("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # A leader that gossip can't reach removes its followers.
     Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
-    # Their advice can destroy the only copy of some writes.
+    # With two clusters, the steps of these alerts can destroy the only copy of some writes.
     Cover("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
     Cover("RaftTwoClusters", Reach.SAME_MEMBER, ("RaftStaleLeader",)),
-    # Without a term, the servers are each alone in a cluster.
+    # A RaftSplitBrain without the label ``term`` means that each server is alone in a cluster of its own.
     Cover(
         "RaftSplitBrain",
         Reach.CLUSTER,
@@ -107,9 +124,10 @@ COVERS: Final = (
     ),
     Cover("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
     Cover("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
-    # If the member is known, its own ticket hides these.
+    # Only for alerts without a member. If they name a member, the ticket about that member inhibits them.
     Cover("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
-    # A sidecar that is old, or has just started, can't name the missing voters.
+    # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
+    # names them inhibits the page that does not.
     Cover(
         "RaftQuorumAtRisk",
         Reach.CLUSTER,

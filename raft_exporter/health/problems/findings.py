@@ -1,4 +1,9 @@
-"""Runs the checks on the evidence of one sidecar, and measures for how long each condition is true."""
+"""Finds the problems that this sidecar sees by itself, and decides when each one fires.
+
+This module runs the conditions of all checks, and measures for how long each one has been true. A problem is
+pending at first, and fires after its ``raise_after``. It ends when its condition has been false for one
+HeartbeatTimeout. The result goes into the sidecar's report, and from there into the vote.
+"""
 
 from __future__ import annotations
 
@@ -17,12 +22,21 @@ from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
-"""Seconds after which a cluster is no longer starting, even if not all voters were online yet."""
+"""Seconds for which a new sidecar waits at most for a new cluster to start. Its problems stay pending.
+
+The wait ends earlier if there is evidence that the cluster has run, such as all voters being online.
+"""
 _AT_RISK: Final = QUORUM_AT_RISK.name, ""
 _SHORT_OUTAGE: Final = 30.0
-"""Seconds of an outage that may never page."""
+"""Seconds up to which an outage only pauses the timer of ``quorum_at_risk``, and does not reset it.
+
+Such a short outage may never page itself, so it must not keep delaying the page about a dead voter.
+"""
 _OUTAGES: Final = {check.name for check in CHECKS if check.is_outage or check.affects_writes}
-"""If one of these fires at another sidecar, that sidecar has already waited for the cluster to start."""
+"""The checks that end the wait for the cluster's start if they fire at another sidecar.
+
+That sidecar has already waited.
+"""
 
 
 class Findings:
@@ -38,15 +52,21 @@ class Findings:
         self.has_started = False
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
-        """Each condition that was true lately, with the first and the last time."""
+        """Each condition that was true lately: its last finding, and the first and last time it was true."""
         self._last_risk = Finding(), NEVER, NEVER
-        """The same for ``quorum_at_risk`` with offline voters, also after it has become false."""
+        """The last entry of ``_true`` for a ``quorum_at_risk`` whose members were all offline.
+
+        It is kept after the condition has become false, for :meth:`_time_at_risk`.
+        """
         self._found: set[Key] = set()
-        """The open problems that have fired at this sidecar."""
+        """The problems that have fired at this sidecar, for as long as they are open in the ledger."""
         self._debounce = CauseDebounce()
 
     def update(self, seen: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
-        """Run all checks. ``open_problems`` are those of the ledger, whichever sidecar has found them."""
+        """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
+
+        ``open_problems`` are the open problems of the ledger, whichever sidecar has found them.
+        """
         state, self.cant_tell.errors = seen.state, {}
         improved = self._add_true_conditions(seen)
         self._drop_false_conditions(seen)
@@ -54,6 +74,8 @@ class Findings:
         self._update_phases(seen)
         waiting = {key: since for key, (_, since, _) in self._true.items() if key not in self.firing}
         self._found = {*self.firing, *(self._found & open_problems.keys())}
+        # The open problems that this sidecar's ballot could resolve. If only one sidecar can detect a
+        # problem, only the ballot of a sidecar that has found it counts.
         silent = (
             problem
             for key, problem in open_problems.items()
@@ -64,6 +86,11 @@ class Findings:
         self.absent = seen.absent
 
     def _run_checks(self, seen: CheckInput) -> Iterator[tuple[Key, Finding]]:
+        """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
+
+        If the node is isolated, removed, in another cluster or not initialized, the sidecar can't judge the
+        cluster. It then runs only the checks of its own node, and ``two_clusters``.
+        """
         judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
@@ -76,7 +103,11 @@ class Findings:
                     self.cant_tell.errors[check.name] = error
 
     def _add_true_conditions(self, seen: CheckInput) -> set[Key]:
-        """Return those that have made progress, which is evidence that their problem has ended."""
+        """Run the checks, and record each condition that is true.
+
+        Return the keys whose ``progress`` has grown. Their timers start again, and the progress is evidence
+        that their earlier problem has ended.
+        """
         improved = set()
         for key, finding in self._run_checks(seen):
             since = seen.now if finding.since is None else finding.since
@@ -98,7 +129,11 @@ class Findings:
         return improved
 
     def _time_at_risk(self, seen: CheckInput, finding: Finding) -> float:
-        """Return for how long the same dead voters were missing before a short outage interrupted that."""
+        """Return the seconds that a new ``quorum_at_risk`` inherits from before a short outage.
+
+        While the quorum is lost, the condition of ``quorum_at_risk`` is false. For example, n3 is dead for
+        10 s, and then n2 is away for 5 s. If n3 has not answered in between, its 10 s still count.
+        """
         earlier, since, true_at = self._last_risk
         if earlier.members != finding.members or seen.now - true_at > _SHORT_OUTAGE:
             return 0.0
@@ -111,7 +146,8 @@ class Findings:
         for key, (_, _, true_at) in list(self._true.items()):
             name, peer = key
             false_for = seen.now - true_at
-            # Otherwise, the short failures of a rolling restart would add up to a long one.
+            # A pending problem ends at once when all members are online. Otherwise, the short failures of a
+            # rolling restart would add up to a long one.
             is_over = (
                 BY_NAME[name].show_pending and false_for > 0 and seen.is_whole and key not in self.firing
             )
@@ -119,6 +155,7 @@ class Findings:
                 del self._true[key]
 
     def _update_phases(self, seen: CheckInput) -> None:
+        """Sort the true conditions into ``firing`` and ``pending``, by how long each one has been true."""
         fired, self.firing, self.pending = self.firing, {}, {}
         for key in sorted(self._true, key=importance):
             (finding, since, true_at), check = self._true[key], BY_NAME[key[0]]
@@ -129,6 +166,8 @@ class Findings:
             )
             may_fire = true_at == seen.now and (self.has_started or check is WRITES_UNKNOWN)
             lasted = seen.now - since
+            # A problem that already fires goes on. A new one must be true right now, and must have outlasted
+            # its hold too.
             if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.hold):
                 self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
             elif check.show_pending:
@@ -160,7 +199,10 @@ def _are_offline(state: ClusterState, peers: Sequence[str]) -> bool:
 
 
 def _has_run(state: ClusterState) -> bool:
-    """Return whether the cluster has run before: for this sidecar, its predecessor, or another one."""
+    """Return whether there is evidence that the cluster is not starting for the first time.
+
+    All voters are up, or the database has members from an earlier run, or another sidecar reports an outage.
+    """
     voters = state.members.voters
     are_up = bool(voters) and all(
         member.detected.state in {State.ONLINE, State.ASYMMETRIC} for member in voters

@@ -1,4 +1,8 @@
-"""Lists show one problem for each incident. The others are folded into it."""
+"""Chooses the problem that stands for an incident in a list. The others are folded into it.
+
+One incident often causes several problems. The views show the most urgent one, and list or omit the others
+below it.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +15,20 @@ from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.problem import Phase, Problem
 
 RELATED: Final = "related"
+"""The fold of a problem that adds information to the problem that is shown for its incident."""
 REPEATED: Final = "repeated"
-"""It adds nothing to the problem that is shown."""
+"""The fold of a problem that adds nothing to the problem that is shown for its incident."""
 
 
 def folds_of(
     problems: Sequence[Problem], incidents: Mapping[Key, Key], *, is_blocked: bool
 ) -> dict[Key, str]:
-    """Return how each problem is folded, except the most urgent one of each incident."""
+    """Return ``RELATED`` or ``REPEATED`` for each problem, except for the most urgent one of each incident.
+
+    ``incidents`` maps each problem to the main problem of its incident. If writes are blocked
+    (``is_blocked``), the warning that one more failure would stop them is out of date, and counts as
+    repeated.
+    """
     shown: dict[Key, Problem] = {}
     folds = {}
     for problem in sorted(problems, key=_urgency):
@@ -34,6 +44,6 @@ def _urgency(problem: Problem) -> tuple[bool, ...]:
 
 
 def _is_named(part: Problem, whole: Problem) -> bool:
-    """Return whether the title of a problem has the member and the cause of its part."""
+    """Return whether the title of ``whole`` already names the member and the cause of ``part``."""
     is_missing = part.check is PEER_OFFLINE and part.peer in whole.present.members
     return is_missing or part.title in whole.title

@@ -1,4 +1,8 @@
-"""Which problems belong together, by the table in ``covers``."""
+"""Answers whether one problem inhibits another, and which problem is the main one of an incident.
+
+This module applies the table in ``covers.py`` to the sidecar's own problems. The sidecar uses the answers to
+predict what Alertmanager inhibits, and to group problems in the views.
+"""
 
 from __future__ import annotations
 
@@ -10,7 +14,7 @@ from raft_exporter.health.checks.check import Key
 from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 
 _BROKEN_LINK: Final = "peer_unreachable"
-"""Both ends of a broken link have this problem."""
+"""The check for a broken link. Both ends of the link have this problem, and they count as one incident."""
 
 _ROWS: Final = {
     (CHECK_OF_ALERT[hidden], CHECK_OF_ALERT[row.alert]): row
@@ -18,9 +22,11 @@ _ROWS: Final = {
     for hidden in row.hides
     if {row.alert, hidden} <= CHECK_OF_ALERT.keys() and not (row.source_matcher or row.target_matcher)
 }
+"""The rows of the table that the sidecar can apply, by the inhibited check and the inhibiting check."""
 COVERED: Final = frozenset(hidden for hidden, _ in _ROWS)
+"""The names of the checks whose alert another alert can inhibit."""
 COVERING: Final = frozenset(cover for _, cover in _ROWS)
-"""The names of the checks that another one can hide, and of those that can hide another one."""
+"""The names of the checks whose alert can inhibit another alert."""
 
 
 def is_covered(problem: Key, other: Key) -> bool:
@@ -35,19 +41,26 @@ def is_part(part: Key, whole: Key) -> bool:
 
 
 def is_form(part: Key, whole: Key) -> bool:
-    """Return whether a part is about the cluster or the same member. It then has no first step of its own."""
+    """Return whether ``part`` is only another form of ``whole``, and so needs no first step of its own.
+
+    That is a consequence or a milder form that is about the same member, or about the cluster.
+    """
     return is_part(part, whole) and part[1] in {"", whole[1]}
 
 
 def inhibited_by(part: Key, problems: Iterable[Key]) -> Key | None:
-    """Return the problem that suppresses this notification: the first one that has this part."""
+    """Return the first of ``problems`` of which ``part`` is a consequence or a milder form, or None.
+
+    That problem notifies in place of ``part``.
+    """
     return next((whole for whole in problems if is_part(part, whole)), None)
 
 
 def main_problem(problem: Key, problems: Sequence[Key], missing: Collection[str]) -> Key:
-    """Return the problem that covers this one and all others of its incident. It can be this one.
+    """Return the main problem of the incident to which ``problem`` belongs. That can be ``problem`` itself.
 
-    ``missing`` are the ids of the voters that do not count for the failure tolerance.
+    The function follows the inhibitions among ``problems`` upward, until it reaches a problem that no other
+    one inhibits. ``missing`` are the ids of the voters that do not count for the failure tolerance.
     """
     same = [problem]
     if problem[0] == _BROKEN_LINK and problem in problems and not inhibited_by(problem, problems):

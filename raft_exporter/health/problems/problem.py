@@ -15,10 +15,10 @@ class Phase(Enum):
     """Where a problem is in its life."""
 
     PENDING = auto()
-    """Its condition is true, but not yet for long enough."""
+    """The condition is true, but has not been true for long enough to fire."""
     FIRING = auto()
     UNVERIFIED = auto()
-    """It was firing, and no sidecar can tell whether it has ended. It still notifies."""
+    """The problem was firing, and no sidecar can tell whether it has ended. Its alert keeps firing."""
     RESOLVED = auto()
 
 
@@ -26,11 +26,14 @@ class WhyCantTell(Enum):
     """Why a sidecar can't tell the result of a check."""
 
     NO_SOURCE = auto()
-    """It lacks a source, on which no open problem rests. That blocks nothing."""
+    """The sidecar lacks a source for the check, but no open problem rests on that source.
+
+    This reason does not keep a problem of the cluster or of a member from being resolved.
+    """
     WARMING_UP = auto()
-    """It has not watched for long enough."""
+    """The sidecar has not watched for long enough, as after its start."""
     SOURCE_LOST = auto()
-    """It has lost the source on which an open problem rests."""
+    """The sidecar has lost the source that showed a problem that is still open."""
     INTERNAL_ERROR = auto()
 
 
@@ -42,7 +45,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     phase: Phase = Phase.FIRING
     since: float = 0.0
     raise_after: float = 0.0
-    """It fires when its condition has been true for so many seconds."""
+    """Seconds for which the condition must be true before the problem fires."""
 
     # What the check has found. ``Finding`` describes these fields.
     cause: Cause | None = None
@@ -52,28 +55,31 @@ class Problem(Struct, frozen=True, kw_only=True):
     detail: str = ""
     abandoned: bool = False
     latest: Problem | None = None
-    """What the check finds at present, while these fields keep an earlier cause. Notifications use it."""
+    """The problem as the check finds it at present, if the fields above still keep an earlier cause.
+
+    ``cause_debounce.py`` delays a change of the cause. Notifications use the latest cause at once.
+    """
 
     # What the vote adds.
     sidecars: frozenset[str] = frozenset()
-    """The members whose sidecars have found it."""
+    """The ids of the members whose sidecars have found the problem."""
     disabled: bool = False
-    """All of these sidecars have turned its check off."""
+    """Whether all sidecars that have found the problem have turned its check off."""
     own: bool = False
-    """This sidecar has found it, too."""
+    """Whether this sidecar has found the problem itself, and does not only know it from reports."""
     missing_ids: tuple[str, ...] = ()
-    """For ``quorum_at_risk``: the voters that most of these sidecars name. Its alert has them as a label."""
+    """For ``quorum_at_risk``: the voters that most of its sidecars name. The alert has them as a label."""
     leader: str = ""
-    """The leader at that time."""
+    """The id of the leader when the sidecars last agreed on the problem. Empty if there was none."""
     blocks_writes: bool | None = False
-    """Whether it proves that writes through most servers fail. None: it only suggests that."""
+    """Whether the problem proves that writes through most servers fail. None: it only suggests that."""
 
     cant_tell: WhyCantTell | None = None
     """Why this sidecar can't tell whether an unverified problem has ended."""
 
     # What ``alerts/notifications.py`` adds.
     peer_label: str = ""
-    """``peer`` for its alert. Without an id, a node has the one that the other sidecars expect."""
+    """The label ``peer`` of the alert. A node without an id gets the id that the other sidecars expect."""
     name: str = ""
     title: str = ""
     """The effect, the members and the cause: all that a locked phone shows."""
@@ -86,31 +92,31 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The first thing to do."""
     muted: bool = False
     waits_for: float = 0.0
-    """The seconds until it notifies, because its members may only be restarting."""
+    """The seconds until the problem notifies. It waits because its members may only be restarting."""
     is_mending: bool = False
-    """All the voters that it misses are on their way back."""
+    """For ``quorum_at_risk``: whether all the voters that it names are on their way back."""
     part_of: Key | None = None
-    """The problem that notifies in its place."""
+    """The problem that notifies in place of this one, because this one is its consequence or milder form."""
 
     # What the ledger adds.
     notified_at: float | None = None
-    """When it first notified. A relapse keeps that time."""
+    """When the problem first notified. If it returns soon after its end, it keeps that time."""
     resolved_at: float = 0.0
     replaced_by: str = ""
-    """The check that it turned into, if it has ended without a repair."""
+    """For a problem that has ended without a repair: the name of the check that has taken its place."""
 
     @property
     def key(self) -> Key:
-        """What identifies it at all sidecars."""
+        """The name of the check and the id of the member, which identify the problem at all sidecars."""
         return self.check.name, self.peer
 
     @property
     def present(self) -> Problem:
-        """The problem with the cause that it has now."""
+        """This problem with the cause that the check finds at present, even if that has not settled yet."""
         return self.with_cause_of(self.latest) if self.latest else self
 
     def with_cause_of(self, other: Problem, latest: Problem | None = None) -> Problem:
-        """Return it with what the check has found at another time."""
+        """Return a copy of this problem with the cause, the members and the details of ``other``."""
         return replace(
             self,
             cause=other.cause,
@@ -123,19 +129,19 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     @property
     def notifies(self) -> bool:
-        """Whether it is a reason for a notification of its own."""
+        """Whether the problem sends its own notification: it is not muted, waiting, or part of another."""
         return not (self.muted or self.waits_for) and self.part_of is None
 
     def alerted_for(self, until: float) -> float | None:
-        """Return the seconds since it first notified. None if it has not."""
+        """Return the seconds from the problem's first notification to ``until``. None if it had none."""
         return None if self.notified_at is None else max(until - self.notified_at, 0.0)
 
     @property
     def pages(self) -> bool:
-        """Whether it is critical, and not muted."""
+        """Whether the problem is critical, and not muted."""
         return self.check.severity is Severity.CRITICAL and not self.muted
 
     @property
     def restart(self) -> Restart:
-        """What it means for restarts."""
+        """The rule for restarts while this problem fires: that of its check, unless its cause lifts it."""
         return self.check.restart if self.cause is None or self.cause.urgent else Restart.ANY

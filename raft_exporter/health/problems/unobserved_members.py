@@ -1,4 +1,8 @@
-"""The members that one sidecar can't judge. Its report is no evidence that their problems have ended."""
+"""Finds the members that may have a fault which this sidecar can't observe.
+
+A member can look online although its main loop hangs, or although it has no contact with the leader. The
+sidecar lists such members in its report, so that the report does not resolve their problems.
+"""
 
 from __future__ import annotations
 
@@ -21,9 +25,12 @@ class UnobservedMembers:
 
     def __init__(self) -> None:
         self._stalled_before_start: set[str] = set()
-        """The members whose stall this sidecar knows only from the others."""
+        """The members that other sidecars report as stalled, and that this one has not seen stall or work."""
         self._not_following_at: dict[str, float] = {}
-        """When a voter last had no contact with the leader, until a sidecar or its log can tell again."""
+        """When each voter was last known not to follow the leader.
+
+        The entry stays until a sidecar can tell whether the voter follows, or until its log changes.
+        """
 
     def update(self, seen: CheckInput) -> set[str]:
         """Return the ids of the members that the sidecar can't judge now."""
@@ -36,7 +43,7 @@ class UnobservedMembers:
         return unknown | ((self._may_be_stalled(seen) | self._may_not_follow(seen)) - seen.failing.keys())
 
     def _may_be_stalled(self, seen: CheckInput) -> set[str]:
-        """Return the members that stalled before this sidecar started. They look online to it."""
+        """Return the members that stalled before this sidecar started, and so can look online to it."""
         members = seen.state.members
         self._stalled_before_start = {
             peer
@@ -46,6 +53,7 @@ class UnobservedMembers:
         return self._stalled_before_start
 
     def _may_not_follow(self, seen: CheckInput) -> set[str]:
+        """Return the voters that did not follow the leader, and about which there is no newer evidence."""
         state, now = seen.state, seen.now
         unknown = unknown_following(seen.known, self._not_following_at)
         unproven = {
@@ -67,6 +75,6 @@ def _reported_stalls(state: ClusterState) -> Iterator[str]:
 
 
 def _is_unobserved(member: Member, since: float) -> bool:
-    """Return whether this sidecar has not seen a member stall, work or restart since this time."""
+    """Return whether this sidecar has not seen a member stall, work or restart since the time ``since``."""
     has_worked = max(member.main_loop_heard_at, member.log_grew_after) >= since
     return not (has_worked or member.transitions[State.STALLED] or member.failed_since(since))
