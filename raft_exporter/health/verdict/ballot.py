@@ -1,4 +1,7 @@
-"""What one sidecar's report says about one problem."""
+"""Reads one sidecar's report as a vote on one problem: failing, passing, or can't tell.
+
+``vote.py`` counts these ballots to decide whether a problem fires, and whether it has ended.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,11 @@ from raft_exporter.health.problems.problem import Problem
 
 
 class Ballot(Enum):
-    """A report that does not list a problem is only ``PASSING`` if its sidecar would have noticed it."""
+    """One sidecar's vote on one problem.
+
+    ``FAILING``: its report lists the problem. ``PASSING``: the report does not list the problem, and the
+    sidecar would have noticed it. Otherwise, the ballot is ``CANT_TELL``.
+    """
 
     FAILING = auto()
     PASSING = auto()
@@ -19,7 +26,7 @@ class Ballot(Enum):
 
 
 def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
-    """Return the ballot in a report."""
+    """Return how the sidecar that sent a report votes on a problem."""
     report, assessment, check = received.report, received.assessment, problem.check
     if problem.key in report.checks:
         return Ballot.FAILING
@@ -29,14 +36,17 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
         report.isolated or any(peer in assessment.cant_tell_members for peer in problem.members)
     ):
         return Ballot.CANT_TELL
+    # Only the leader's sidecar detects this problem, and only through its server. If that server does not
+    # even report its role, the sidecar can't tell.
     needs_its_server = check.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
     return Ballot.CANT_TELL if needs_its_server and not (report.leads or report.follows) else Ballot.PASSING
 
 
 def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
-    """Return whether a sidecar lacks the only source for a problem of its node.
+    """Return whether a problem is about the reporter's own node, and the reporter has no source for it.
 
-    A sidecar that has restarted, or runs version 0.4.0, does not know that it has lost this source.
+    Normally, a sidecar reports that it can't tell when it loses the source of an open problem. But a sidecar
+    that has restarted, or runs version 0.4.0, does not know that it has lost this source. It only abstains.
     """
     name, assessment = problem.check.name, received.assessment
     is_its_node = problem.check.subject is Subject.NODE and problem.peer == received.report.reporter
@@ -44,9 +54,10 @@ def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
 
 
 def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: Problem) -> bool:
-    """Return whether a sidecar may not know the removed voter that a ``failing`` report is about.
+    """Return whether the sender of ``received`` started too late to know the voter that a problem is about.
 
-    An autopilot removes a dead voter within seconds. A sidecar that starts later sees a complete cluster.
+    ``failing`` is a report that has the problem. An autopilot removes a dead voter within seconds, so a
+    sidecar that starts later sees a complete cluster. Its ballot must not count against the problem.
     """
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):

@@ -1,4 +1,11 @@
-"""One record for each problem. One that has fired stays until there is evidence of its end."""
+"""Remembers each problem of the verdict, from pending to resolved.
+
+A problem that has fired stays open until there is evidence of its end. If it disappears from the reports
+without such evidence, it becomes unverified, and its alert keeps firing. For example, n2's disk is full, and
+then n2's sidecar stops: no report has the problem, but no report shows free space either.
+
+``verdict.py`` asks the ledger for the unverified problems. The pipeline then enters the new verdict.
+"""
 
 from __future__ import annotations
 
@@ -30,10 +37,17 @@ class Ledger:
         self.open: dict[Key, Problem] = {}
         """The agreed problems that are firing or unverified."""
         self.pending_or_suspected: dict[Key, Problem] = {}
-        """A problem is suspected if only this sidecar has it, and only Prometheus can confirm it."""
+        """The problems that are pending, and those that are suspected.
+
+        A problem is suspected if this sidecar finds it, but only Prometheus can confirm it.
+        """
         self.resolved: dict[Key, Problem] = {}
+        """The problems that have ended within the last ``_KEPT`` seconds."""
         self._handed_over: set[Key] = set()
-        """The resolved problems that ended only because this sidecar could not judge the cluster."""
+        """The resolved problems that ended here only because this sidecar could not judge the cluster.
+
+        The sidecar has seen no repair, so it does not report them as resolved.
+        """
 
     @property
     def is_empty(self) -> bool:
@@ -42,7 +56,7 @@ class Ledger:
 
     @property
     def fired(self) -> dict[Key, Problem]:
-        """The problems that are past their delay, whether the other sidecars agree or not."""
+        """The problems that have fired: the agreed ones, and those that this sidecar only suspects."""
         known = self.pending_or_suspected | self.open
         return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
 
@@ -55,7 +69,10 @@ class Ledger:
         )
 
     def completed(self, problem: Problem) -> Problem:
-        """Return a problem with what its record knows, and a report does not: its start and its members."""
+        """Return a problem from other sidecars' reports, with the start and the members from its record.
+
+        A report carries neither. A problem that this sidecar has found itself is returned unchanged.
+        """
         known = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
         if known is None or problem.own:
             return problem
@@ -68,7 +85,12 @@ class Ledger:
         voters: Mapping[str, Voter],
         agreed: Iterable[Problem],
     ) -> dict[Key, Problem]:
-        """Return the problems that are no longer firing, although nothing shows that they have ended."""
+        """Return the problems that no longer fire, although nothing shows that they have ended.
+
+        ``agreed`` are the problems of the present vote. An open problem that does not fire there ends if its
+        subject is gone, or if a ballot is passing. But ``quorum_at_risk`` stays even then, if the problems of
+        all its voters are unverified.
+        """
         firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
             problem
@@ -83,9 +105,10 @@ class Ledger:
     def enter(
         self, agreed: Sequence[Problem], pending_or_suspected: Sequence[Problem], cut_off_by: str, now: float
     ) -> tuple[list[Problem], list[Problem]]:
-        """Take the problems of a verdict. Return those that have begun to fire, and those that have ended.
+        """Record the problems of a verdict. Return those that have begun to fire, and those that have ended.
 
-        ``cut_off_by`` is the check that keeps this sidecar from judging the cluster, if there is one.
+        ``cut_off_by`` names the check that explains why this sidecar can't judge the cluster. It is empty if
+        the sidecar can judge.
         """
         before = self.fired
         known = (self.resolved | before).values()
@@ -116,7 +139,8 @@ class Ledger:
     def reported_unverified(self, fresh: Set[str]) -> tuple[UnverifiedProblem, ...]:
         """Return the unverified problems for the report, so that a sidecar that restarts learns of them.
 
-        That includes a problem that only one sidecar can detect, as soon as its report is not ``fresh``.
+        ``fresh`` are the members whose sidecars have reported lately. A problem that only one sidecar can
+        detect is included as soon as that sidecar is not among them.
         """
         late = {
             problem.key
@@ -142,10 +166,11 @@ class Ledger:
         return tuple(filter(self._is_solved, self.resolved))
 
     def _known(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
-        """Return the open problems of this sidecar, and the unverified ones of the others.
+        """Return the open problems of this sidecar, and those that other sidecars report as unverified.
 
-        If only one sidecar can detect a problem, the others accept that this one has seen its end. Any
-        other problem returns until a ballot is passing, so that all sidecars agree.
+        There is one exception: if only one sidecar can detect a problem, and this sidecar has seen its end,
+        the others' reports do not reopen it. Any other problem reopens until a ballot is passing, so that all
+        sidecars agree.
         """
         relayed = (
             problem
@@ -158,6 +183,7 @@ class Ledger:
         return key in self.resolved and key not in self._handed_over
 
     def _replacement(self, problem: Problem, cut_off_by: str) -> str:
+        """Return the name of the check that has taken a resolved problem's place. Empty after a repair."""
         if cut_off_by and problem.check.subject is not Subject.NODE:
             return cut_off_by
         wholes = (whole for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole))
@@ -187,7 +213,11 @@ def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
 
 
 def _is_refuted(problem: Problem, vote: Vote) -> bool:
-    """Return whether a ballot is passing, or whether another sidecar has seen such a ballot."""
+    """Return whether there is evidence that a problem has ended.
+
+    The evidence is a passing ballot. If only one sidecar can detect the problem, it is also enough that
+    another sidecar has seen that ballot, and reports the problem as resolved.
+    """
     if vote.has_passed(problem):
         return True
     reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
@@ -197,7 +227,11 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
 
 
 def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapping[str, Voter]) -> bool:
-    """Return whether what a problem was about is gone: the sidecar, the member, the leader or the process."""
+    """Return whether a problem ends without a passing ballot, because its subject is gone.
+
+    The subject can be the sidecar, a member that was removed, a leader that was replaced, or the process
+    whose sidecar found the problem. A claim that no majority works ends as soon as there is a leader.
+    """
     check = problem.check
     if check.ends_with_sidecar or any(peer not in state.members for peer in problem.members):
         return True
@@ -212,7 +246,10 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
 
 
 def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bool:
-    """Return whether it is a ticket about an offline host whose restart time is not over."""
+    """Return whether a ticket about a host stays open, because that host may only be rebooting.
+
+    A fault such as a disk that fills up can outlast a reboot. So the ticket stays for the restart time.
+    """
     check = problem.check
     if check.subject is not Subject.NODE or check.severity is Severity.CRITICAL or check.caused_by_restart:
         return False
@@ -221,15 +258,15 @@ def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bo
 
 
 def _has_failed(peer: str, state: ClusterState, voters: Mapping[str, Voter]) -> bool:
-    """Return whether most sidecars have lost a voter, and this one has no contact either."""
+    """Return whether most sidecars regard a voter as lost, and this sidecar has no contact with it either."""
     is_lost = peer in voters and voters[peer].standing is Standing.LOST
     return is_lost and state.members[peer].detected.state in {State.UNKNOWN, State.SUSPECT}
 
 
 def _are_gone(peers: Iterable[str], state: ClusterState, voters: Mapping[str, Voter]) -> bool:
-    """Return whether all these members were removed or are offline, which is a problem of its own.
+    """Return whether all these members are removed or offline. Each then has an alert about that instead.
 
-    For a voter, the vote must agree: behind a firewall, all others look offline.
+    For a voter, the vote must agree that it is lost: to a sidecar behind a firewall, all others look offline.
     """
     return all(
         state.members[peer].detected.state is State.OFFLINE
@@ -246,7 +283,7 @@ def _as_unverified(problem: Problem) -> Problem:
 
 
 def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
-    """Return the voters with a problem that is unverified, or that only late reports have."""
+    """Return the voters with a fault that lowers the failure tolerance, and that no fresh report confirms."""
     late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
     return {problem.peer for problem in (*unverified, *late) if problem.check.lowers_tolerance}
 

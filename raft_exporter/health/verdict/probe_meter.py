@@ -1,4 +1,8 @@
-"""Measures each outage with the write probes. The status page, ``report`` and Grafana show these times."""
+"""Measures with the write probes when each outage began and ended.
+
+The input is the count of the probes in each verdict. The status page, ``report``, Grafana and the resolved
+notifications show these times.
+"""
 
 from __future__ import annotations
 
@@ -8,23 +12,30 @@ from raft_exporter.health.verdict.write_meter import Measurement
 
 
 class ProbeMeter:
-    """An outage lasts from the first probe that failed or was slow, until the next one that worked."""
+    """Measures outages, each from the first failed or slow probe until the next probe that worked."""
 
     def __init__(self) -> None:
         self.blocked_seconds = 0.0
         """The sum of all outages since the sidecar started."""
         self.latest: Measurement | None = None
-        """The latest outage. It can still be open."""
+        """The latest outage. While it lasts, its end is the time of the last update."""
         self.is_blocked = False
         self._proven_until = NEVER
-        """When the probes through most voters last failed. No other probe can refute that time."""
+        """When the probes through most voters last failed or were slow.
+
+        A later period of working writes never begins before this time, even if one probe has worked all
+        along.
+        """
 
     def update(self, verdict: Verdict, *, woke_at: float) -> Measurement | None:
-        """Return the period that the probes of a verdict show. None if they can't tell.
+        """Return the present period of working or blocked writes. None if the probes can't tell.
 
-        If the sidecar is alone, or the checks find an outage, one failing probe is enough. For example, the
-        last host that has power has only its own probe. If that host was only cut off, the other sidecars
-        report later that their probes have worked all the time, and that period overrules its own.
+        Normally, an outage needs failing probes through most voters. One failing probe is enough if no other
+        one works, and the sidecar is alone or the checks find an outage. For example, the last host that has
+        power has only its own probe. If that host was only cut off, the other sidecars report later that
+        their probes have worked all the time, and their period overrules its own.
+
+        ``woke_at`` is the end of the sidecar's last start, pause or isolation.
         """
         probes, now = verdict.probes, verdict.vote.now
         since = probes.interrupted_since
@@ -38,7 +49,7 @@ class ProbeMeter:
                 return None
             return Measurement(max(probes.worked[0], self._proven_until), probes.worked[1], work=True)
         counted_until = NEVER if self.latest is None else self.latest.end
-        # The other sidecars have counted the time that this one has missed.
+        # Count no time twice, and no time from before ``woke_at``: the other sidecars have counted that.
         self.blocked_seconds += max(now - max(since, counted_until, woke_at), 0.0)
         if self.latest is not None and (was_blocked or since <= counted_until):
             since = min(since, self.latest.start)

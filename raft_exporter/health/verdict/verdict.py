@@ -1,4 +1,8 @@
-"""The verdict: what the sidecars together know about their cluster. It has facts, and no mutes or texts."""
+"""Concludes what the sidecars together know about their cluster.
+
+The verdict has the leader, the quorum, the problems, and whether writes work. :func:`judge` makes it from the
+vote and the ledger. It has only facts: ``alerts/notifications.py`` adds mutes and texts later.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +41,11 @@ class Verdict(Struct, frozen=True, kw_only=True):
     writes: bool | None
     """Whether clients can write through most servers. None if the sidecar can't tell."""
     inferred_writes: bool | None
-    """The same without the write probes. Failing probes must not allow a restart that this would refuse."""
+    """Whether writes work according to all evidence except the write probes. None if that can't tell.
+
+    The restart advice reads this. Blocked writes relax some of its conditions, and a failing probe alone must
+    not do that.
+    """
     probes: ProbedWrites
     quorum: Quorum | None
     """None if the members are unknown."""
@@ -47,12 +55,16 @@ class Verdict(Struct, frozen=True, kw_only=True):
     """The agreed problems that are firing or unverified, the most important first."""
     pending: tuple[Problem, ...]
     alone: bool
-    """It looks as if no majority works, but too few other sidecars report to confirm it."""
+    """Whether this sidecar finds no working majority, but too few other sidecars report to confirm that.
+
+    It can't tell whether the others are dead, or whether it is cut off from them.
+    """
     suspected: tuple[Problem, ...]
     """The problems of this sidecar that only Prometheus can confirm, because it scrapes all sidecars."""
     suspected_quorum: Quorum | None
+    """The quorum for the metrics: ``quorum``, or this sidecar's own view while it is ``alone``."""
     suspected_writes: bool | None
-    """``quorum`` and ``writes`` for the metrics. While the sidecar is ``alone``, they are its own view."""
+    """Whether writes work, for the metrics: ``writes``, or this sidecar's own view while it is ``alone``."""
     vote: Vote
 
     @property
@@ -61,7 +73,10 @@ class Verdict(Struct, frozen=True, kw_only=True):
         return {peer for peer, voter in self.voters.items() if voter.standing is not Standing.COUNTS}
 
     def if_it_fails(self, state: ClusterState, peer: str) -> str:
-        """Return the effect in one sentence. It is empty if the member has failed, or if it is unknown."""
+        """Return a sentence that says what happens to writes if the member ``peer`` fails next.
+
+        The text is empty if the member is not online, if writes already fail, or if the effect is unknown.
+        """
         member, quorum = state.members[peer], self.quorum
         if quorum is None or quorum.lost or self.writes is False or self.alone:
             return ""
@@ -93,7 +108,15 @@ def judge(
     *,
     probes: ProbedWrites,
 ) -> Verdict:
-    """Return the verdict at the time of the vote. It changes nothing, so each request can ask for it."""
+    """Return the verdict at the time of the vote. This changes no state, so any request can call it.
+
+    ``own_voters`` and ``findings`` are what this sidecar sees by itself. The steps are:
+
+    1. Take the standings and the problems on which the sidecars agree.
+    2. Drop each claim that lacks proof. Without proof of a lost quorum, the sidecar is ``alone``.
+    3. Add the ledger's unverified problems, unless the sidecar is alone.
+    4. Decide whether there is a leader, and whether writes work.
+    """
     voters, now, known = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
     agreed = [*map(ledger.completed, vote.problems(findings.pending | findings.firing, voters))]
     quorum, alone = quorum_of(known, voters), _is_alone(vote, agreed)
@@ -109,11 +132,13 @@ def judge(
     is_denied = False
     if no_leader := proven.get(_NO_LEADER):
         commits = bool(vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum))
-        if no_leader.cause is RECURRING:  # the page stays between two pauses, but writes work then
+        # The page about recurring interruptions stays between two of them, but writes work then.
+        if no_leader.cause is RECURRING:
             proven[_NO_LEADER] = replace(no_leader, blocks_writes=not commits)
         elif commits and no_leader.cause is not SHORT_LIVED:
             del proven[_NO_LEADER]  # a check keeps firing for a moment after its condition has ended
         else:
+            # While ``no_leader`` fires, a leader that some sidecars still name does not count.
             is_denied = no_leader.phase is Phase.FIRING
     problems, pending = _by_phase(proven.values())
     leader = None if alone or is_denied else vote.leader
@@ -141,7 +166,10 @@ def judge(
 
 
 def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
-    """Return an outage whose cause no sidecar can see any longer. Failing probes prove that it goes on."""
+    """Return an unverified problem, marked as blocking writes if it is an outage and the write probes fail.
+
+    No sidecar can see the cause of that outage any longer, but the probes prove that it goes on.
+    """
     goes_on = probes.fail and unverified.check.affects_writes
     return replace(unverified, blocks_writes=True) if goes_on else unverified
 
@@ -155,6 +183,7 @@ def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
 
 
 def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[str, Voter]:
+    """Return the standings with each lost voter as unknown, unless its own sidecar reports it as down."""
     return {
         peer: UNPROVEN if voter.standing is Standing.LOST and not vote.is_down(peer) else voter
         for peer, voter in voters.items()
@@ -220,9 +249,10 @@ def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
 
 
 def _may_not_be_active(vote: Vote, voters: Mapping[str, Voter]) -> bool:
-    """Return whether the leader's API is silent after a failover, and no check has explained that yet.
+    """Return whether a new leader may not serve writes yet.
 
-    Beside a frozen predecessor, a leader can need 15 s from its election to the first write.
+    That is so if a voter is missing, the leader's API does not answer, and no check has explained that yet.
+    If the previous leader is frozen, the new one can need 15 s from its election to the first write.
     """
     received = vote.credible.get(vote.leader or "")
     if received is None or not received.report.api_down:
@@ -239,7 +269,10 @@ def _writes(
     *,
     has_leader: bool | None,
 ) -> bool | None:
-    """Return whether writes work, by the evidence besides the write probes. Both yes and no need proof."""
+    """Return whether writes work, by all evidence except the write probes.
+
+    Both True and False need proof. Without proof, the result is None.
+    """
     firing = (problem for problem in problems if problem.phase is Phase.FIRING)
     if any(problem.blocks_writes and problem.cause is not PROBES_FAIL for problem in firing):
         return False
@@ -250,12 +283,17 @@ def _writes(
 
 
 def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool:
-    """Return whether the leader can commit, and nothing suggests that most servers can't forward to it."""
+    """Return whether the leader can commit, and nothing suggests that most servers can't forward to it.
+
+    ``needed`` is the number of voters in a quorum.
+    """
     taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
     if vote.leader is None or vote.leader not in voters:
         return len(taking_part) >= needed > len(vote.cannot_forward())
     cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
     unheard = taking_part - {vote.leader, *vote.credible}
     down = voters.keys() - taking_part if cut_off & taking_part else set()
+    # Once one voter is known to be cut off from the leader, assume the worst of the voters without a report.
+    # If a working voter is cut off, the voters that are down count too.
     may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

@@ -1,6 +1,7 @@
-"""The vote of the sidecars on the leader, the voters and the problems.
+"""Counts the sidecars' votes on who leads, which voters count, and which problems exist.
 
-The report of this sidecar counts like any other, so sidecars with the same reports get the same result.
+The input is the latest report of each sidecar, and ``verdict.py`` reads the result. This sidecar's own report
+counts like any other, so sidecars that have the same reports get the same result.
 """
 
 from __future__ import annotations
@@ -33,12 +34,17 @@ _LOST: Final = Voter(Standing.LOST, "is unavailable, according to most sidecars"
 
 
 def is_most(votes: int, of: int) -> bool:
-    """Return whether so many sidecars are most of those that have a vote."""
+    """Return whether ``votes`` is more than half of ``of``."""
     return 2 * votes > of
 
 
 class Vote:
-    """The reports at the observed time ``now``. ``own`` is that of this sidecar."""
+    """Counts the reports of all sidecars at the observed time ``now``. ``own`` is this sidecar's report.
+
+    Reports are keyed by the id of the sender's node. There are three sets, each a subset of the previous one:
+    ``recent``, ``fresh`` and ``credible``. If this node was removed or is in another cluster, the sidecar
+    ignores the others' reports, and has no vote itself.
+    """
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
         self._state, self.now, limits = state, now, state.thresholds
@@ -48,33 +54,42 @@ class Vote:
         self.recent = {
             peer: received for peer, received in others.items() if now - received.at < limits.gone_after
         }
-        """A late report still counts for the problems that it has, so that they do not come and go."""
+        """The reports that are younger than ``gone_after``, and this sidecar's own.
+
+        A report that is late still counts for the problems that it lists, so that they do not come and go.
+        """
         self.recent[own.reporter] = ReceivedReport.of(own, limits, now)
         self.fresh = {
             peer: received
             for peer, received in self.recent.items()
             if now - received.at < limits.suspect_after
         }
+        """The reports that are younger than ``suspect_after``, including those of isolated nodes."""
         self.credible = {
             peer: received
             for peer, received in self.fresh.items()
             if belongs and not received.report.isolated
         }
-        """The reports of the sidecars that have a vote."""
+        """The fresh reports of nodes that are not isolated. Only their sidecars have a full vote."""
         self._voters = {member.server.id for member in state.members.voters}
 
     def is_in_each_majority(self, members: Iterable[str]) -> bool:
-        """Return whether no majority of the voters can work without one of these members."""
+        """Return whether every possible majority of the voters includes at least one of these members.
+
+        That takes two of three voters, or three of five. The number is capped at ``MAX_REPORTERS``, because a
+        sidecar fetches no more reports than that.
+        """
         needed = min(len(self._voters) - majority(len(self._voters)) + 1, MAX_REPORTERS)
         return len(self._voters.intersection(members)) >= needed
 
     def process_runs(self, peer: str) -> bool | None:
-        """Return whether the process of a member runs, as the sidecar on its host sees it. None: unknown."""
+        """Return whether a member's process runs, according to the sidecar on its host. None if unknown."""
         received = self.fresh.get(peer)
         contact = None if received is None else received.members.get(peer)
         if received is None or contact is None:
             return None
         if contact.refused:
+            # A sealed server runs, although its Raft port is closed.
             return received.report.sealed
         return received.at - contact.contact_at < self._state.thresholds.suspect_after or None
 
@@ -85,7 +100,7 @@ class Vote:
         return self.process_runs(peer) is False or state.is_sealed(peer, self.now) or has_no_data
 
     def follows_successor(self, peer: str) -> bool:
-        """Return whether there is a leader, and the sidecar of a member says that it is not this one."""
+        """Return whether there is a leader, and the sidecar of ``peer`` says that ``peer`` only follows."""
         return self.leader is not None and peer in self.credible and self.credible[peer].report.follows
 
     def cannot_connect(self, peer: str) -> set[str]:
@@ -103,14 +118,21 @@ class Vote:
         }
 
     def known_to(self, reporter: str) -> set[str]:
-        """Return the voters whose standing a sidecar knows."""
+        """Return the voters whose standing the sidecar of ``reporter`` knows, and ``reporter`` itself.
+
+        The set is empty if that sidecar has no credible report.
+        """
         if reporter not in self.credible:
             return set()
         return {reporter, *(peer for peer, opinions in self._opinions.items() if reporter in opinions)}
 
     @cached_property
     def leader(self) -> str | None:
-        """The member that most sidecars name, unless its own sidecar contradicts. The term breaks a tie."""
+        """The member that most sidecars name as the leader. None if they name none, or if there is a tie.
+
+        A member does not count if its own sidecar says that it does not lead. Of two members with the same
+        number of votes, the one with the higher term wins.
+        """
         support: dict[str, list[int]] = defaultdict(list)
         for received in self.credible.values():
             leader, log = received.leader, received.report.log
@@ -121,9 +143,10 @@ class Vote:
         return ranks[-1][1] if ranks and (len(ranks) == 1 or ranks[-1][0] > ranks[-2][0]) else None
 
     def voters(self, own: Mapping[str, Voter]) -> dict[str, Voter]:
-        """Return the standing of each voter. ``own`` has those for this sidecar.
+        """Return the agreed standing of each voter. ``own`` has the standings as this sidecar sees them.
 
-        It is lost if most sidecars say so. It counts only if no sidecar of a working voter doubts that.
+        A voter is lost if most sidecars that know about it report it as lost. It counts only if no sidecar of
+        a working voter doubts it. Otherwise, it is at risk or unknown.
         """
         lost = {
             peer
@@ -134,9 +157,13 @@ class Vote:
         return {peer: self._voter(peer, voter, working) for peer, voter in own.items()}
 
     def is_proven_lost(self, peer: str) -> bool:
-        """Return whether no majority can be using a voter.
+        """Return whether it is proven that no majority of the voters can be working with this voter.
 
-        Only the leader has to connect to it. So a follower proves nothing, unless its leader agrees.
+        It is proven if the voter's own sidecar reports it as down. Otherwise, each possible majority must
+        have a voter whose sidecar finds it lost, and its own sidecar must not contradict.
+
+        Only the leader has to connect to a voter. So the claim of a follower's sidecar counts only if that
+        follower has no leader, or if the leader's sidecar makes the same claim.
         """
         opinions = self._opinions.get(peer, {})
         claims = {reporter for reporter, voter in opinions.items() if voter.standing is Standing.LOST}
@@ -145,7 +172,10 @@ class Vote:
         return self.is_down(peer) or (self.is_in_each_majority(proofs) and not contradicts)
 
     def proves_no_quorum(self) -> bool:
-        """Return whether each majority has a voter that is down, or whose sidecar finds no quorum."""
+        """Return whether each possible majority has a voter that is down, or whose sidecar finds no quorum.
+
+        Then no majority can be working on the other side of a partition.
+        """
         missing = Counter(
             reporter
             for opinions in self._opinions.values()
@@ -157,18 +187,25 @@ class Vote:
         return self.proves(claims | self.failing.get((QUORUM_LOST.name, ""), set()))
 
     def proves(self, claims: Iterable[str]) -> bool:
-        """Return whether each majority has one of these members, or one that is down."""
+        """Return whether the sidecars of the members in ``claims`` prove that no majority works.
+
+        They do if each possible majority has one of these members, or a voter that is down.
+        """
         return self.is_in_each_majority({*claims, *filter(self.is_down, self._voters)})
 
     @cached_property
     def failing(self) -> dict[Key, set[str]]:
-        """The sidecars at which each problem fires."""
+        """For each problem, the ids of the members at whose sidecars it fires."""
         return self._reporters(self._checks_of)
 
     def problems(self, own: Mapping[Key, Problem], voters: Mapping[str, Voter]) -> Iterator[Problem]:
-        """Yield each problem that most sidecars have, or one sidecar if only one can detect it.
+        """Yield each problem on which the sidecars agree, as firing or as pending.
 
-        ``own`` are the problems of this sidecar, which have more details than a report.
+        A problem needs more sidecars for it than against it, or one sidecar if only one can detect it. It is
+        pending if it has enough votes only together with the sidecars at which it is still pending.
+
+        ``own`` are the problems of this sidecar, which have more details than a report. ``voters`` are the
+        agreed standings.
         """
         pending = self._reporters(lambda received: received.assessment.confirming)
         without_quorum = self._without_quorum(voters)
@@ -178,7 +215,10 @@ class Vote:
             problem = own.get(key)
             if problem is None or self._has_other_cause(problem, sidecars):
                 problem = self._reported(key, sidecars, voters)
+            # A claim that no majority works stays pending while it lacks proof, and more sidecars are about
+            # to confirm it.
             awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
+            # A sidecar that finds the quorum lost does not report it as at risk, but is not against that.
             sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
             if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
@@ -186,7 +226,10 @@ class Vote:
                 yield self._agreed(problem, Phase.PENDING, sidecars | pending[key])
 
     def wait_of(self, problem: Problem) -> float:
-        """Return the seconds until a problem notifies: the shortest wait at any sidecar that has it."""
+        """Return the seconds for which a problem still waits for a restart before it notifies.
+
+        That is the shortest wait at any sidecar that has found the problem.
+        """
 
         def at(received: ReceivedReport) -> float:
             waits = {(check, peer): seconds for check, peer, seconds in received.assessment.waiting}
@@ -196,7 +239,7 @@ class Vote:
 
     @property
     def covering(self) -> set[Key]:
-        """The alerts of any sidecar that can hide others."""
+        """The alerts that any sidecar raises at present, and that can inhibit other alerts."""
         return {key for received in self.recent.values() for key in received.assessment.covering}
 
     def has_passed(self, problem: Problem) -> bool:
@@ -205,15 +248,19 @@ class Vote:
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
 
     def _without_quorum(self, voters: Mapping[str, Voter]) -> set[str]:
-        """Return the sidecars that find the quorum lost, if the vote on the voters does not confirm that."""
+        """Return the sidecars that find the quorum lost, although the agreed standings leave a majority.
+
+        The set is empty if the standings confirm the loss.
+        """
         possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
         is_lost = possible < majority(len(self._voters))
         return set() if is_lost else self.failing.get((QUORUM_LOST.name, ""), set())
 
     def _without_leader(self, without_quorum: Iterable[str]) -> dict[Key, set[str]]:
-        """Count votes for a lost quorum as votes for a missing leader, if the sidecars blame each other.
+        """Return the votes for ``no_leader``, with the unconfirmed votes for a lost quorum added to them.
 
-        Otherwise, neither problem would get a majority.
+        If the sidecars blame each other, some find a lost quorum, and others a missing leader. Neither
+        problem would then get a majority. The result is empty if there is a leader, or no vote to add.
         """
         sidecars = {reporter for reporter in without_quorum if self.recent[reporter].assessment.leaderless}
         if not sidecars or self.leader:
@@ -222,11 +269,22 @@ class Vote:
         return {key: sidecars | self.failing.get(key, set())}
 
     def _is_agreed(self, problem: Problem, sidecars: set[str], sees_worse: set[str]) -> bool:
-        """Return whether these sidecars outvote the others. One that ``sees_worse`` is not against them."""
+        """Return whether the ``sidecars`` that have a problem outnumber those that vote against it.
+
+        If only one sidecar can detect the problem, one is enough. Otherwise, a credible sidecar votes against
+        the problem if its ballot is passing, unless one of these applies:
+
+        - The sidecar is in ``sees_worse``: it reports a worse form of the problem.
+        - It abstains because it lacks a source, and the problem does not claim that no majority works.
+        - The problem is ``no_leader``, and the sidecar's own server is down.
+        - It started after the removal of the voter that the problem is about.
+        """
         name = problem.check.name
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
-        if problem.check.subject is Subject.CLUSTER:  # each sidecar must count the same ballots
+        # A ballot depends on the members of the problem. Take them from the reports, and not from this
+        # sidecar's finding, so that each sidecar counts the same ballots.
+        if problem.check.subject is Subject.CLUSTER:
             about = self._missed_by(sidecars) if problem.check.about_voters else []
             problem = replace(problem, members=about)
         against = sum(
@@ -241,6 +299,7 @@ class Vote:
         return len(sidecars) > against
 
     def _agreed(self, problem: Problem, phase: Phase, sidecars: set[str]) -> Problem:
+        """Return a problem with its phase, and with the fields that the vote adds."""
         blocks_writes = problem.check.blocks_writes(problem.cause)
         if blocks_writes is None and is_most(len(sidecars), len(self._voters)):
             blocks_writes = True
@@ -258,31 +317,37 @@ class Vote:
         )
 
     def _at_risk(self, sidecars: Iterable[str]) -> tuple[str, ...]:
-        """Return the members that most of these sidecars name. Those before version 0.5.0 name none.
+        """Return the voters that most of these sidecars name in their ``quorum_at_risk``.
 
-        If they blame each other, the side of the leader wins. So all sidecars give the alert the same label.
+        If the sidecars blame each other, those that do not blame the leader win. So all sidecars give the
+        alert the same label. Sidecars before version 0.5.0 name no voters, and do not count.
         """
         lists = [named for reporter in sidecars if (named := self.recent[reporter].assessment.at_risk)]
         return self._in_most(lists) or self._in_most([named for named in lists if self.leader not in named])
 
     def _in_most(self, lists: Sequence[Sequence[str]]) -> tuple[str, ...]:
+        """Return the sorted ids that are in more than half of the lists, and are members or vacant seats."""
         counts = Counter(peer for named in lists for peer in {*named} & self._state.expected)
         return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 
     def _has_other_cause(self, own: Problem, sidecars: set[str]) -> bool:
-        """Return whether a problem that is only pending here fires at these sidecars for another reason."""
+        """Return whether a problem is only pending here, and fires at ``sidecars`` with a different cause.
+
+        The verdict then uses their cause, and not this sidecar's finding.
+        """
         if not own.check.needs_one_sidecar or own.cause is None or self._state.node.id in sidecars:
             return False
         named = self._causes(own.key, sidecars)
         return bool(named) and own.cause.name not in named
 
     def _causes(self, key: Key, sidecars: set[str]) -> Counter[str]:
+        """Return how many of these sidecars name each cause for a problem."""
         return Counter(
             row[2] for reporter in sidecars for row in self.recent[reporter].report.causes if row[:2] == key
         )
 
     def _reported(self, key: Key, sidecars: set[str], voters: Mapping[str, Voter]) -> Problem:
-        """Return a problem that only other sidecars have, with the cause that most of them name."""
+        """Build a problem from the reports of other sidecars, with the cause that most of them name."""
         check, peer = BY_NAME[key[0]], key[1]
         named = self._causes(key, sidecars)
         causes = (cause for cause in check.causes if named[cause.name])
@@ -315,23 +380,35 @@ class Vote:
         return list({row.peer for row in rows if row.absence})
 
     def _missing(self, check: HealthCheck, voters: Mapping[str, Voter]) -> list[str]:
-        """Return the members that a problem of the cluster is about."""
+        """Return the members that a reported problem of the whole cluster is about.
+
+        These are the missing voters, or else the ends of the broken links.
+        """
         if not check.about_voters:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):
-            return []  # the report is from before the last failure. The ledger knows what it was about.
+            # The quorum is lost by now, so the report is from before the last failure. The ledger knows which
+            # voters the problem was about.
+            return []
         return absent or sorted(
             set().union(*broken_links(VoterInput.of(self._state, self.now), self._voters))
         )
 
     def _checks_of(self, received: ReceivedReport) -> Iterable[Key]:
-        """A check keeps firing for a moment after its end. A late report must not prolong that moment."""
+        """Return the problems that fire in a report, except for an outdated ``no_leader``.
+
+        A check keeps firing for a moment after its condition has ended, so a report can have both
+        ``no_leader`` and a leader. If that report is also late, it must not prolong the problem.
+        """
         has_found_leader = received.leader and received.report.reporter not in self.fresh
         return (key for key in received.report.checks if not (has_found_leader and key[0] == NO_LEADER.name))
 
     def _reporters(self, keys: Callable[[ReceivedReport], Iterable[Key]]) -> dict[Key, set[str]]:
-        """Return the sidecars that have each problem. Checks of later versions are ignored."""
+        """Return the sidecars that have each problem. ``keys`` selects the problems in one report.
+
+        Checks that this version does not know are ignored.
+        """
         found: dict[Key, set[str]] = defaultdict(set)
         for reporter, received in self.recent.items():
             for name, peer in keys(received):
@@ -340,6 +417,11 @@ class Vote:
         return found
 
     def _may_report(self, report: Report, check: HealthCheck, peer: str) -> bool:
+        """Return whether a report may count for a problem of ``check`` about the member ``peer``.
+
+        Only a node's own sidecar can report a problem of that node. Any other problem must be about a known
+        member, or about the cluster. If it needs a vote, the report of an isolated node does not count.
+        """
         if check.subject is Subject.NODE:
             return peer == report.reporter
         is_known = peer in self._state.members if check.subject is Subject.MEMBER else not peer
@@ -347,7 +429,7 @@ class Vote:
 
     @cached_property
     def _opinions(self) -> dict[str, dict[str, Voter]]:
-        """The standing of each voter for each sidecar that knows something about it."""
+        """The standings in the credible reports, by voter and then by reporter, without unknown ones."""
         found: dict[str, dict[str, Voter]] = defaultdict(dict)
         for reporter, received in self.credible.items():
             for row in received.assessment.voters:
@@ -358,7 +440,11 @@ class Vote:
         return dict(found)
 
     def _voter(self, peer: str, own: Voter, working: set[str]) -> Voter:
-        """Return the standing of one voter. The ``working`` voters are those that are not lost."""
+        """Return the agreed standing of one voter. ``own`` is its standing as this sidecar sees it.
+
+        ``working`` are the voters that are not lost. If any of their sidecars has an opinion, only those
+        opinions decide whether a voter that is not lost counts.
+        """
         opinions = self._opinions.get(peer)
         if not opinions or set(opinions.values()) == {own}:
             return own

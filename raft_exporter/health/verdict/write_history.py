@@ -1,4 +1,9 @@
-"""When writes worked, and when they were blocked. For each other time, that is unknown."""
+"""Records when writes worked, and when they were blocked. For all other times, that is unknown.
+
+Each sidecar turns its verdicts into samples, and joins the samples into periods. It also keeps the more exact
+periods that the observer or the write probes have measured. :func:`impact` combines the periods of all
+sidecars for the incident report.
+"""
 
 from __future__ import annotations
 
@@ -16,17 +21,20 @@ from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.write_meter import Measurement
 
 Span: TypeAlias = tuple[float, float]
-"""Two Unix times."""
+"""The start and the end of a period, as Unix times."""
 
 MAX_PERIODS: Final = 1000
 SAMPLE_INTERVAL: Final = 2.0
 """Seconds between two samples while nothing is wrong."""
 MAX_GAP: Final = 2 * SAMPLE_INTERVAL
-"""Seconds without a sample that still count as observed."""
+"""The longest gap between two samples, in seconds, that does not interrupt a period."""
 _PRECISION: Final = 1.5
 """Seconds by which the end of a measured period can be early."""
 _UNNOTICED: Final = 8.0
-"""Seconds until all sidecars know that the leader serves no clients. A request tests that every 5 s."""
+"""Seconds for which a leader can fail to serve clients before all sidecars know it.
+
+The request that tests this is sent every 5 s.
+"""
 
 
 class WritePeriod(Struct, frozen=True):
@@ -43,13 +51,23 @@ class WriteSample(NamedTuple):
     at: float
     work: bool | None
     age: float = 0.0
-    """Blocked writes may have worked again for so many seconds: a problem outlasts its fault."""
+    """For blocked writes: the seconds for which they may already be working again.
+
+    A problem keeps firing for a moment after its fault, so the blocked period ends this much earlier.
+    """
     doubt: float = 0.0
-    """A problem shows that writes may have failed for so many seconds, whatever earlier samples said."""
+    """The seconds before ``at`` in which writes may have failed, according to a firing or pending problem.
+
+    Earlier samples that said that writes worked during this time are withdrawn.
+    """
 
 
 def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader: bool) -> WriteSample:
-    """Return the sample of a verdict. Unless the sidecar ``sees_leader``, only new commits are evidence."""
+    """Return what a verdict proves about the writes at the observed time ``now``.
+
+    ``sees_leader`` is whether this sidecar knows what the leader's sidecar detects. If it does not, only new
+    commits prove that writes work.
+    """
     limits = state.thresholds
     problems = (*verdict.problems, *verdict.pending)
     outages = (
@@ -73,12 +91,19 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
 
 
 def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> bool:
-    """Return whether the leader of a Go service may hang unnoticed. No request tests such a leader."""
+    """Return whether the leader of a Go service could hang unnoticed, because no sidecar hears its main loop.
+
+    The sidecar sends no request that would test such a leader.
+    """
     return bool(state.inputs.up.get("observer")) and leader in unheard_main_loops(state, now)
 
 
 def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
-    """Return when an outage may have begun: with the fault of a voter that was confirmed just before it."""
+    """Return the earliest time at which an outage may have begun.
+
+    That can be before the start of its problem: with the fault of a voter that was confirmed only just before
+    the outage, or later.
+    """
     faults = (
         problem.since
         for problem in problems
@@ -88,12 +113,12 @@ def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
 
 
 class WriteHistory:
-    """The latest periods of one sidecar, oldest first."""
+    """The latest periods of working and of blocked writes that one sidecar has recorded, oldest first."""
 
     def __init__(self) -> None:
         self.periods: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
         self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
-        """What the observer or the write probes have shown. These periods are exact to a few seconds."""
+        """The periods that the observer or the write probes have measured, exact to a few seconds."""
         self._last, self._last_wall = WriteSample(0.0, None), 0.0
 
     def restore(self, stored: Iterable[WritePeriod], measured: Iterable[WritePeriod] = ()) -> None:
@@ -102,7 +127,7 @@ class WriteHistory:
         self.measured = deque((*measured, *self.measured), maxlen=MAX_PERIODS)
 
     def add_measured(self, found: Measurement, offset: float) -> None:
-        """Add a measurement. ``offset`` is the Unix time minus the observed time."""
+        """Add a period that the observer has measured. ``offset`` is Unix time minus observed time."""
         start, end = found.start + offset, found.end + offset
         last = self.measured[-1] if self.measured else None
         if last is None or start - last.end > MAX_GAP or last.end - end > MAX_GAP:
@@ -115,7 +140,10 @@ class WriteHistory:
             )
 
     def add_probed(self, found: Measurement, offset: float) -> None:
-        """Add a period of the write probes. It usually extends the last one, but can also overlap it."""
+        """Add a period that the write probes have measured. ``offset`` is Unix time minus observed time.
+
+        The period usually extends the last one, but can also overlap it.
+        """
         start, end = found.start + offset, found.end + offset
         last = self.measured[-1] if self.measured else None
         if last is not None and last.work is found.work and start <= last.end and last.start <= end:
@@ -155,9 +183,11 @@ class Impact(NamedTuple):
 def impact(
     periods: Sequence[WritePeriod], since: float, until: float, measured: Sequence[WritePeriod] = ()
 ) -> Impact:
-    """Combine the periods of all sidecars. Where they contradict each other, the answer is unknown.
+    """Return when writes were blocked between two Unix times, and when that is unknown.
 
-    The ``measured`` periods take precedence, but a leader that works in Raft may still serve no client.
+    ``periods`` come from the verdicts of all sidecars. Where they contradict each other, the answer is
+    unknown. The ``measured`` periods take precedence, with one exception: measured progress does not overrule
+    a blocked period, because a leader that works in Raft may still serve no client.
     """
     working, failing = _spans(periods, since, until)
     progress, pauses = _spans(measured, since, until)
@@ -187,7 +217,10 @@ def _spans(periods: Sequence[WritePeriod], since: float, until: float) -> tuple[
 
 
 def _bridged(gaps: Sequence[Span]) -> list[Span]:
-    """Join gaps that only the precision separates, such as a hung leader and the election after its end."""
+    """Join the blocked periods that are at most ``_PRECISION`` apart.
+
+    An example is a hung leader, and the election after that leader is killed.
+    """
     return [
         (start, end - _PRECISION) for start, end in union((start, end + _PRECISION) for start, end in gaps)
     ]

@@ -1,4 +1,8 @@
-"""Measures inside a Go service when its writes are blocked. Unlike the verdict, this has no delay."""
+"""Measures when the writes of a Go service were blocked, with the observer inside its process.
+
+The verdict confirms an outage late, and ends it late. These measurements have no such delay, so ``report``
+prefers them. The pipeline feeds the meter with the node's status, and ``write_history.py`` keeps the result.
+"""
 
 from __future__ import annotations
 
@@ -11,11 +15,14 @@ from raft_exporter.cluster.states import NEVER, Reason
 from raft_exporter.health.checks.leader import APPLY_STALLED
 
 _PAUSE: Final = 2.5
-"""Seconds without progress that count as blocked: more than two messages of the observer."""
+"""Seconds without progress from which writes count as blocked.
+
+That is longer than two intervals between the observer's messages.
+"""
 
 
 class Measurement(NamedTuple):
-    """Between these observed times, writes ``work``, or are blocked."""
+    """A period between two observed times, in which writes worked (``work``) or were blocked."""
 
     start: float
     end: float
@@ -23,7 +30,7 @@ class Measurement(NamedTuple):
 
 
 class _Leader(NamedTuple):
-    """The leader in the last status that had one."""
+    """The last leader that a status has named: its term, the last contact, and whether it is this node."""
 
     term: int | None
     contact_at: float
@@ -31,22 +38,26 @@ class _Leader(NamedTuple):
 
 
 class WriteMeter:
-    """The leader's sidecar measures its progress, and each sidecar the time from one leader to the next."""
+    """Measures blocked writes from the observer's status.
+
+    Each sidecar measures the gap between one leader and the next. The leader's sidecar also measures whether
+    its node makes progress.
+    """
 
     def __init__(self) -> None:
         self._leader: _Leader | None = None
         self._is_outage = False
-        """Whether the verdict has confirmed that the whole cluster lacks the leader that this node lacks."""
+        """Whether this node has no leader, and the verdict has confirmed that the cluster takes no writes."""
         self._settled_at = NEVER
-        """When this node last had no entry that waited for its commit."""
+        """When this node last had no log entry that was waiting to be committed."""
 
     def update(
         self, state: ClusterState, now: float, *, works: bool | None, stuck_since: float | None
     ) -> list[Measurement]:
-        """Return what the latest status shows.
+        """Return the periods of working or blocked writes that the node's latest status shows.
 
-        ``works`` is what the verdict proves about the writes. The queue of the state machine has not
-        become shorter since ``stuck_since``.
+        ``works`` is whether the verdict proves that writes work, or None if it can't tell. ``stuck_since`` is
+        the time since which the queue of the state machine has not become shorter.
         """
         status, own = state.recent_status(now), state.own
         is_watching = state.speaks_for_cluster and not state.has_just_woken(now)
@@ -64,7 +75,11 @@ class WriteMeter:
     def _election(
         self, state: ClusterState, status: NodeStatus, now: float, *, works: bool | None
     ) -> Measurement | None:
-        """Return the time since the last contact with the previous leader, if no other one has served."""
+        """Return the blocked period from the last contact with the previous leader until the next one.
+
+        While there is no next leader, the period ends at the latest status. The result is None if the cluster
+        may have had a leader in between, because only this node had lost it.
+        """
         node, before, limits = state.node, self._leader, state.thresholds
         if status.leader_id:
             is_own = status.role is Role.LEADER
@@ -72,7 +87,8 @@ class WriteMeter:
             was_outage, self._is_outage = self._is_outage, False
             if before is None or before.term == status.term:
                 return None
-            # A leader that was cut off hears of its successor late. A transfer takes less than a timeout.
+            # Without the verdict, the gap counts only if it looks like an election. A leader that was cut off
+            # hears of its successor late, and a leadership transfer takes less than a HeartbeatTimeout.
             took = node.leader_since - before.contact_at
             is_election = not before.is_own and limits.heartbeat_timeout <= took <= limits.no_leader_after
             return (
@@ -88,7 +104,11 @@ class WriteMeter:
     def _progress(
         self, state: ClusterState, own: Member, status: NodeStatus, stuck_since: float | None
     ) -> Measurement | None:
-        """Return since when this leader has been blocked, or else when all its parts last worked."""
+        """Return the period for which this leader has been blocked, or else the moment when it last worked.
+
+        Four things must make progress: the main loop, the commits, the present call of the state machine, and
+        the queue of the state machine. None if not all of them have worked since the election.
+        """
         node, at = state.node, state.node.status_at
         main_loop = max(own.main_loop_heard_at, node.leader_since)
         commits = max(self._settled_at, node.committed_at, node.leader_since)
@@ -97,7 +117,8 @@ class WriteMeter:
         blocked = [since for since in (commits, call) if at - since >= _PAUSE]
         if own.detected.reason is Reason.MAIN_LOOP_SILENT:
             blocked.append(main_loop)
-        if at - queue >= APPLY_STALLED.raise_after(state.thresholds):  # a burst of writes also fills it
+        # A burst of writes also fills the queue, so the queue gets more time than ``_PAUSE``.
+        if at - queue >= APPLY_STALLED.raise_after(state.thresholds):
             blocked.append(queue)
         if blocked:
             return Measurement(max(min(blocked), node.leader_since), at, False)
