@@ -1,1 +1,5 @@
-"""Turns the verdict into pages, tickets and the status, with mutes and texts."""
+"""Turns the verdict into what people get: pages, tickets, and the status of the cluster.
+
+``notifications`` adds mutes, waits and texts to the problems. ``prometheus_series`` decides which of them are
+exported as alerts, and for how long. ``status`` and ``effect`` sum up the cluster in one word.
+"""

@@ -1,4 +1,9 @@
-"""A page hides the tickets about its members. If one of them knows more, the page takes over its advice."""
+"""Finds the ticket that explains a page better than the page itself.
+
+A page inhibits the tickets about its members, so the operator never sees their advice. If a ticket knows
+more, such as that the missing voter has a full disk, ``notifications.py`` puts its cause and step into the
+page.
+"""
 
 from __future__ import annotations
 
@@ -21,21 +26,24 @@ _TICKETS: Final = (
     members.TERM_TOO_HIGH,
     node.NODE_ISOLATED,
 )
-"""A cause comes before its consequences."""
+"""The checks whose advice a page can take over. The first that fits wins, so causes precede consequences."""
 _IN_OUTAGE: Final = (node.DISK_FULL, node.ADDRESS_CHANGED, members.PEER_STALLED, members.REPLICATION_STALLED)
-"""The others follow from any outage, or their steps need a leader."""
+"""The tickets without a cause whose advice helps during an outage.
+
+The other tickets follow from any outage, or their steps need a leader.
+"""
 _VAGUE: Final = {
     cause.name
     for cause in (causes.NOT_FOLLOWING, leader.NO_ELECTION_OR_AUDIT, leader.SHORT_LIVED, leader.RECURRING)
 }
-"""These causes only describe what is observed."""
+"""The names of the causes that only describe a symptom. A ticket with a real cause explains more."""
 
 AFTER_TICKET: Final = {
     quorum.QUORUM_AT_RISK.name: "Do not restart {others} until {member} {is} back.",
     quorum.QUORUM_LOST.name: f"Start any voter that is down. {{unseal_too}} {quorum.LAST_RESORT}",
     leader.NO_LEADER.name: leader.NO_LEADER.step,
 }
-"""The pages that hide such tickets, each with what it adds to the step of a ticket."""
+"""The pages that can take over a ticket's step, by check, each with the sentences that follow that step."""
 
 
 def explaining_ticket(page: Problem, problems: Iterable[Problem]) -> Problem | None:
@@ -47,13 +55,18 @@ def explaining_ticket(page: Problem, problems: Iterable[Problem]) -> Problem | N
 
 
 def _is_about(ticket: Problem, page: Problem) -> bool:
-    """A pending ticket counts: the page is sent once, and can be faster."""
+    """Return whether a ticket is a candidate to explain a page: of a suitable check, and about its members.
+
+    A pending ticket counts too, because the page is sent only once, and can fire before the ticket.
+    """
     is_of_member = ticket.peer in page.members or not page.check.about_voters
     return is_of_member and ticket.check in _TICKETS and ticket.phase is not Phase.UNVERIFIED
 
 
 def _knows_more(ticket: Problem, page: Problem) -> bool:
-    if ticket.check is node.DISK_FULL:  # no other step helps before that one
+    """Return whether a ticket has a more useful cause or step than the page."""
+    # No other step helps until the disk has free space.
+    if ticket.check is node.DISK_FULL:
         return page.cause is None or page.cause.name != causes.FULL_DISK.name
     if page.cause and page.cause.name not in _VAGUE:
         return False

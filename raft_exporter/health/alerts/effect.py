@@ -1,4 +1,8 @@
-"""What the problems mean for the cluster, in one word. Each view shows it first, and decides nothing."""
+"""Sums up in one word what all problems together mean for the cluster.
+
+The status page, the commands and the dashboards all show this effect first. It is decided only here, so that
+they agree.
+"""
 
 from __future__ import annotations
 
@@ -45,7 +49,11 @@ EFFECT_NUMBERS: Final = {
 def effect_of(
     verdict: Verdict, notices: Notices, in_maintenance: Set[str], *, doubts_writes: bool, has_doubt: bool
 ) -> Effect:
-    """Return the effect. Muted and unconfirmed problems count too, although they do not notify."""
+    """Return the worst effect of any problem. Muted and pending problems count, although they do not notify.
+
+    ``in_maintenance`` are the members with a maintenance. ``doubts_writes`` is whether the sidecar can't tell
+    if writes work. ``has_doubt`` is whether it lacks any proof that the cluster is healthy.
+    """
     if verdict.writes is False:
         return Effect.WRITES_BLOCKED
     if doubts_writes:
@@ -61,7 +69,7 @@ def _of_problem(problem: Problem, verdict: Verdict, in_maintenance: Set[str]) ->
     is_planned = problem.muted and bool(in_maintenance) and set(problem.members) <= in_maintenance
     if (problem.waits_for or is_planned) and not problem.abandoned:
         return Effect.RESTARTING
-    # A voter with an override raises no quorum_at_risk.
+    # A voter with an override raises no ``quorum_at_risk``, but the risk is the same.
     has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
     is_muted_risk = problem.muted and problem.peer in verdict.missing and has_no_spare
     is_risk = problem.check.severity is Severity.CRITICAL or is_muted_risk

@@ -1,4 +1,9 @@
-"""What an isolated sidecar knows: whom it has lost, and when. It can't know which side has failed."""
+"""Describes what a sidecar can report while its node is isolated.
+
+It knows which voters it can't reach, and since when. It can't know whether they have failed, or whether its
+own node is cut off. So ``notifications.py`` turns the isolation into a suspicion of a lost quorum, which
+Prometheus confirms or overrules.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +26,7 @@ NETWORK_OR_POWER: Final = Cause(
 
 
 def lost_voters(state: ClusterState) -> list[str]:
-    """Return the other voters that do not answer. A port that closes the probes has answered."""
+    """Return the other voters that do not answer. A port that closes the probes counts as an answer."""
     return [
         member.server.id
         for member in state.members.voters
@@ -31,7 +36,7 @@ def lost_voters(state: ClusterState) -> list[str]:
 
 
 def who_is_lost(state: ClusterState, sidecar: SidecarStatus) -> str:
-    """Return the sentence with these voters."""
+    """Return a sentence that names the voters that this node can't reach."""
     about = TemplateContext.of(state.members, state.name_of, sidecar, lost_voters(state))
     return f"{about.text('{member} {is}')} unreachable from {own_name(state)}."
 
@@ -42,7 +47,10 @@ def own_name(state: ClusterState) -> str:
 
 
 def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> Problem:
-    """Return the lost quorum that an isolation means, unless the other voters work."""
+    """Return the ``quorum_lost`` that is true if the unreachable voters have really failed.
+
+    ``since`` is the start of the isolation.
+    """
     lost, voters = lost_voters(state), len(state.members.voters)
     is_down = state.own is not None and state.own.is_voter and state.own.detected.state in DOWN
     here = f"The server on {own_name(state)} is unavailable too." if is_down else ""

@@ -1,6 +1,11 @@
-"""Adds mutes, waits, parts and texts to the problems of a verdict. This comes last, so it changes no fact.
+"""Turns the problems of a verdict into notices: what each notification says, and whether it is sent.
 
-A report has only the names of checks and causes. So no text of another host reaches a notification.
+This module adds the title, text and first step to each problem. It also marks the problems that are muted,
+that wait for a restart, or that are a consequence of another one. It runs after the verdict, so it changes no
+fact. ``prometheus_series.py`` and the views read the result.
+
+Each sidecar writes the texts itself, because a report has only the names of checks and causes. So no text
+from another host reaches a notification.
 """
 
 from __future__ import annotations
@@ -37,8 +42,9 @@ _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
-"""Characters after which the two labels of a step have no room for another sentence."""
+"""The length in characters above which a step gets no further sentence, because it must fit two labels."""
 _FROM_PROBES: Final = {NODE_ISOLATED, PEER_OFFLINE, QUORUM_AT_RISK, QUORUM_LOST, NO_LEADER, WRITES_UNKNOWN}
+"""The checks whose findings are wrong if the sidecar can't reach any Raft port."""
 _RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
@@ -47,7 +53,10 @@ _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
 
 
 class Notices(Struct, frozen=True):
-    """The problems of a verdict as people get them. Checks that are turned off are left out."""
+    """The problems of a verdict, with their texts, mutes and waits.
+
+    The problems of disabled checks are left out, except for those that affect writes, which are only muted.
+    """
 
     problems: tuple[Problem, ...]
     pending: tuple[Problem, ...]
@@ -57,7 +66,7 @@ class Notices(Struct, frozen=True):
 def notices_of(
     state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, absences: Absences, now: float
 ) -> Notices:
-    """Finish the problems of a verdict at the observed time ``now``."""
+    """Return the problems of a verdict with their texts, mutes and waits, at the observed time ``now``."""
     overrides = all_overrides(state, now)
     known = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
     silent = state.members.keys() - verdict.vote.fresh.keys()
@@ -95,14 +104,21 @@ def notices_of(
 
 
 def _from_afar(problem: Problem) -> Problem:
-    """Replace the texts that rest on the probes. They would blame a cluster that works."""
+    """Return a problem with the texts for a sidecar that reaches only the API of a remote server.
+
+    The usual texts of a problem that rests on the probes would blame a cluster that works.
+    """
     if problem.check not in _FROM_PROBES:
         return problem
     return replace(problem, title=ONLY_API, summary=ONLY_API, text="", effect="", step=MOVE_SIDECAR)
 
 
 def _with_count(problem: Problem, verdict: Verdict) -> Problem:
-    """Add the numbers to a lost quorum. They are those of the verdict, which the views show beside it."""
+    """Return a ``quorum_lost`` whose details say how many voters there are, and how many must return.
+
+    The numbers come from the verdict, so that they match what the views show beside the problem. Other
+    problems are returned unchanged.
+    """
     if problem.check is not QUORUM_LOST or (quorum := verdict.quorum) is None:
         return problem
     count = (
@@ -120,9 +136,10 @@ def worded(
     others: Iterable[Problem] = (),
     silent: Set[str] = frozenset(),
 ) -> Problem:
-    """Return a problem with its texts. A page can take its advice from a ticket among the ``others``.
+    """Return a problem with its name, title, summary, text and first step filled in.
 
-    ``silent`` are the members whose sidecars do not report.
+    A page can take over the advice of a ticket among the ``others``. ``silent`` are the members whose
+    sidecars do not report, which the text of an unverified problem names.
     """
 
     def about(subject: Problem) -> TemplateContext:
@@ -184,7 +201,10 @@ def _also_missing(problem: Problem, state: ClusterState) -> str:
 
 
 def _with_update(earlier: str, present: str, common: str) -> str:
-    """Return what was wrong, and what has changed. Both texts can end with the ``common`` sentence."""
+    """Return the ``earlier`` description of a problem, followed by "Update:" and the ``present`` one.
+
+    Both can end with the ``common`` sentence, which is not repeated. If nothing is new, there is no update.
+    """
     news = present.removesuffix(common).strip()
     return earlier if news in earlier else f"{earlier} Update: {news}"
 
@@ -194,12 +214,15 @@ def _has_removed(problem: Problem, state: ClusterState) -> bool:
 
 
 def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
-    """Return what the other sidecars know about the member of a problem, if this one lacks its id."""
+    """Return who the other sidecars say this node is, for a problem of a node whose id is unknown here.
+
+    For any other problem, the result is empty.
+    """
     return sidecar.introduction if problem.check.subject is Subject.NODE else PresumedMember()
 
 
 def _why_unverified(problem: Problem, state: ClusterState, silent: Set[str]) -> tuple[str, str]:
-    """Return a sentence with the reason, and the beginning of the first step."""
+    """Return a sentence that says why a problem is unverified, and the first words of its step."""
     if problem.cant_tell in _CANT_TELL:
         own = own_name(state)
         return (
@@ -222,7 +245,7 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
 
 
 def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
-    """Return a problem that says whether writes work, unless its title is about that.
+    """Return a problem whose text also says whether writes work, unless its title already says that.
 
     ``size`` is the number of voters that the cluster should have.
     """
@@ -241,7 +264,11 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
 
 def if_no_writes(verdict: Verdict) -> str:
-    """Return the sentence for writes that are not known to work. A leader may still take them by itself."""
+    """Return the sentence about writes for a verdict that does not prove that they work.
+
+    It says that no writes are possible only if a problem shows that. Otherwise, the leader may still accept
+    the writes that reach it directly.
+    """
     if verdict.writes is None:
         return "It is unknown whether writes work."
     is_total = any(problem.check.effect == NO_WRITES for problem in verdict.problems)
@@ -249,15 +276,22 @@ def if_no_writes(verdict: Verdict) -> str:
 
 
 def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float, now: float) -> Problem:
-    """Return the page for an isolation. Prometheus sends it unless another sidecar knows better."""
+    """Return the lost quorum that the sidecar of an isolated node suspects, with the texts for its page.
+
+    Prometheus raises that page unless a sidecar that knows more overrules it.
+    """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
     text = f"{_ISOLATED} {problem.text}".strip()
-    problem = replace(problem, text=text, cause=None)  # a text with a known cause weighs more
+    # Without a cause, the series weighs less, so the rules prefer a sidecar that knows the real cause.
+    problem = replace(problem, text=text, cause=None)
     return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
 
 def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:
-    """Return what a lone sidecar shows first: the members and the step of its page, and its doubt."""
+    """Return the outage that a sidecar suspects while it is alone, for the top of the views. None if none.
+
+    The problem has the members and the step of the page, and says that no other sidecar confirms it.
+    """
     outage = next((each for each in notices.suspected if each.check.means_no_majority), None)
     known = (*notices.problems, *notices.pending)
     isolation = next((each for each in known if each.check is NODE_ISOLATED and each.own), None)
@@ -267,7 +301,12 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
 
 
 def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> bool:
-    """Return whether an override at any sidecar covers the member, or all voters that are missing."""
+    """Return whether overrides mute a problem. ``overridden`` are the members whose overrides apply to it.
+
+    A problem about a member needs an override of that member. A problem about missing voters needs an
+    override of each of them. An unverified problem that only one sidecar can detect is also muted by an
+    override of that sidecar's member.
+    """
     if (
         problem.phase is Phase.UNVERIFIED
         and problem.check.needs_one_sidecar
@@ -284,18 +323,19 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
 
 
 def _is_mending(problem: Problem, verdict: Verdict) -> bool:
+    """Return whether a problem is ``quorum_at_risk``, and all voters that it names are on their way back."""
     voters = (verdict.voters.get(peer) for peer in problem.missing_ids or problem.members)
     return problem.check is QUORUM_AT_RISK and all(voter and voter.absence in _RETURNING for voter in voters)
 
 
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
-    """Mark each problem that is a part of another one. A muted problem hides no other one."""
+    """Set ``part_of`` in each problem that is a consequence of another one, unless that one is muted."""
     wholes = [problem.key for problem in problems if not problem.muted]
     return tuple(replace(problem, part_of=inhibited_by(problem.key, wholes)) for problem in problems)
 
 
 def _as_suspicion(problem: Problem) -> Problem:
-    """Return a problem whose texts claim no more than this sidecar knows."""
+    """Return a suspected problem with texts that claim no more than this one sidecar knows."""
     if problem.check is WRITES_UNKNOWN:  # the event log has the summary, even if other sidecars see a leader
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
     if not problem.check.means_no_majority:

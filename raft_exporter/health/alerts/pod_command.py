@@ -23,10 +23,13 @@ BEFORE_COMMAND: Final = " Run: "
 DESCRIBE: Final = "kubectl describe pod {pod} -n {namespace}"
 DOCTOR: Final = "kubectl exec {pod} -n {namespace} -c raft-exporter -- raft-exporter doctor"
 _LOGS: Final = "kubectl logs {pod} -n {namespace} --tail=30"
-"""Without a container, kubectl takes the first one, which is the server."""
+"""The command that shows the server log. Without ``-c``, kubectl takes the first container: the server."""
 _UNSEAL: Final = "kubectl exec -it {pod} -n {namespace} -- {unseal}"
 _DELETE: Final = "kubectl delete pod {pod} -n {namespace} --now"
-"""It has no ``--force``, with which the old process could keep running beside the new one."""
+"""The command that kills a stalled leader's pod.
+
+It omits ``--force``, with which the old process could keep running beside the new one.
+"""
 
 _POD_MAY_BE_GONE: Final = {
     cause.name
@@ -41,13 +44,17 @@ _SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.n
 _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 """A valid name of a pod or a namespace. It needs no quotes in a shell."""
 _STEP_LENGTH: Final = 336
-"""Characters that always fit into the two labels of a step, even if the break between them wastes a name."""
+"""The length in characters up to which a step always fits into its two labels.
+
+The step is split between words, so a long name at the split can leave part of the first label unused.
+"""
 
 
 def with_pod_command(step: str, problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> str:
-    """Return a first step that ends with its command. Outside of a pod, return it unchanged.
+    """Return a first step with the ``kubectl`` command for the problem's pod added at its end.
 
-    The end of a very long step is cut off. Such a step begins with the command instead.
+    If the result could be too long for the labels, which would cut off the command, the command comes first.
+    Outside of a pod, the step is returned unchanged.
     """
     pod = _pod_of(problem, state, sidecar)
     if problem.check is TEST_ALERT or not (_NAME.fullmatch(pod) and _NAME.fullmatch(sidecar.namespace)):

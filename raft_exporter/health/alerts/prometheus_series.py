@@ -1,8 +1,22 @@
-"""The problems that Prometheus gets, each with a weight.
+"""Decides which problems are exported as ``raft_cluster_alert``, with which value, and for how long.
 
-A weight of 2 or more raises the alert. A sidecar that is alone or sees no leader only has a suspicion, which
-a higher ``raft_cluster_witness`` of another sidecar overrules. So a sidecar that is cut off raises nothing
-while the others answer, and reports a lost quorum if they don't.
+The input is the notices: the problems of the verdict with their mutes and texts. The metrics and the direct
+alerts to Alertmanager both read the resulting series.
+
+The value of a series is its weight. The whole part is a :class:`Witness` level, which says how much the
+sidecar knows, and 2 or more raises the alert. A sidecar that is alone or sees no leader only has a suspicion,
+which a higher ``raft_cluster_witness`` of another sidecar overrules. So a sidecar that is cut off raises
+nothing while the others answer, and reports a lost quorum if they don't. The fraction decides whose text the
+rules use: 0.1 to 0.4 while the problem lasts, and 0.05 or 0.06 after its end.
+
+A series can outlast its problem, and is then "held". For how long follows from two goals:
+
+- An alert that Alertmanager has sent stays for a while, so that a relapse sends no second notification.
+- An alert that Alertmanager has not sent must end before the alert that inhibits it. Otherwise, Alertmanager
+  would send it after the repair.
+
+The sidecar can't ask Alertmanager what it has sent. It predicts that from ``group_wait``, and from the
+inhibit rules in ``problems/covers.py``. In the names here, an alert that inhibits another one "covers" it.
 """
 
 from __future__ import annotations
@@ -29,85 +43,139 @@ from raft_exporter.health.verdict.vote import is_most
 from raft_exporter.health.verdict.write_meter import Measurement
 
 HELD = 60.0
-"""Seconds for which Prometheus still gets a problem after its end, so that a relapse sends nothing."""
+"""Seconds for which a delivered alert is still exported after its problem has ended.
+
+If the problem returns within this time, the alert has never stopped firing, and no new notification is sent.
+"""
 OUTAGE_HELD = 20.0
-"""The same for an outage. Its page hides the others, and their advice is needed as soon as writes work."""
+"""Seconds for which the alert of an outage is still exported after the outage has ended.
+
+This is shorter than ``HELD``, because that page inhibits the other alerts, and their advice is needed as soon
+as writes work.
+"""
 MUTED_HELD = 35.0
-"""The same after an override, if it covers other alerts. Alertmanager would send those that outlast it."""
+"""Seconds for which an alert that can inhibit others is still exported after an override has muted it.
+
+If it ended together with the alerts that it inhibits, Alertmanager would send any of them that outlasts it.
+"""
 SHORTEST = 60.0
-"""Seconds in which the slowest scrape reaches each sidecar. Prometheus gets an outage at least that long."""
+"""The longest scrape interval that the alerts allow for, in seconds.
+
+The alert of an outage is exported for at least this long, so that no scrape misses it. A sidecar that lacks
+the details of a ticket waits this long, so that Prometheus first scrapes the sidecar that has them.
+"""
 GROUP_WAIT = 30.0
-"""Seconds after which Alertmanager sends a ticket. If it becomes a part later, its alert stays."""
+"""Alertmanager's ``group_wait`` for tickets: the seconds from the start of an alert to its notification.
+
+A ticket that has fired for this long without being inhibited counts as sent.
+"""
 _UNMUTED: Final = 10.0
-"""Seconds after an override in which a problem is not new: its member may be back already."""
+"""Seconds after the end of a mute in which its problem starts no new alert.
+
+The member may be back already, and the problem about to end.
+"""
 _MENDING: Final = 30.0
-"""Seconds after the series of an outage in which a voter on its way back does not page."""
+"""Seconds after the end of an outage's alert in which voters that are still rejoining raise no new page."""
 _HELD_WEIGHT: Final = 0.05
+"""The fraction in the weight of a series whose problem has ended.
+
+The rules use the text of the series with the highest weight. So any sidecar at the same level that still has
+the problem (0.1 to 0.4) wins.
+"""
 _REPAIRED_WEIGHT: Final = 0.06
-"""The fractions of a series that has ended. A sidecar that has seen writes work has the later news."""
+"""The fraction in the weight of an ended series, once this sidecar has seen that writes work.
+
+It is above ``_HELD_WEIGHT``, so that the rules prefer this sidecar's newer text.
+"""
 LABEL_LENGTH: Final = 200
-"""In characters. A label value above the limit of a scrape job fails the whole scrape."""
+"""The maximum length of a label value, in characters.
+
+A value above the limit of a scrape job makes the whole scrape fail.
+"""
 LAST_STEP: Final = "Run raft-exporter health on a host of the cluster to see the present state."
-"""The step of a problem that has ended. The dashboards mark such a row."""
+"""The step in an alert whose problem has ended. The dashboards recognize such an alert by this text."""
 
 
 class AlertSeries(NamedTuple):
-    """A series of ``raft_cluster_alert``, from the observed time ``since``. Its problem last fired ``at``."""
+    """One series of ``raft_cluster_alert``, which exports one problem. All times are observed times."""
 
     problem: Problem
     weight: float
+    """The value of the series: a ``Witness`` level, plus a fraction that ranks this sidecar's text."""
     since: float
+    """When the sidecar began to export the series."""
     at: float
+    """When the problem last fired. While the series is only held, this time does not advance."""
     held_until: float = NEVER
-    """When it ends, unless its problem goes on."""
+    """When the sidecar stops exporting the series, unless the problem is still firing then."""
     covered_at: float = NEVER
-    """When an alert last inhibited it."""
+    """When another alert last inhibited this one. ``NEVER`` if none has."""
     has_lasted: bool = False
-    """Its problem has fired for ``GROUP_WAIT`` without a cover."""
+    """Whether the problem has fired for ``GROUP_WAIT`` seconds in a row without being inhibited.
+
+    For a ticket, this becomes False again when another alert inhibits it.
+    """
     doubted_at: float = NEVER
-    """When writes last failed or were unknown, as in the election after a hung leader."""
+    """When writes last failed or were unknown, up to ``OUTAGE_HELD`` seconds after the problem's end.
+
+    For example, ``leader_stalled`` ends when the leader is killed, but writes still fail during the election.
+    """
     resolution: str = ""
+    """The text for the resolved notification. Empty if there is none yet."""
 
     @property
     def last_doubt(self) -> float:
-        """When an outage was over, as far as the sidecar knows."""
+        """When the outage was over, as far as the sidecar knows: the later of ``at`` and ``doubted_at``."""
         return max(self.at, self.doubted_at)
 
     @property
     def has_ended(self) -> bool:
-        """Whether it is only held."""
+        """Whether the problem has ended, so that the series is only being held."""
         return self.problem.phase is Phase.RESOLVED
 
     @property
     def is_suspicion(self) -> bool:
-        """Whether its sidecar was alone, so that the rules let another one overrule it."""
+        """Whether the series comes from a sidecar that was alone, so that another sidecar can overrule it."""
         return self.weight < Witness.STARTING
 
     @property
     def is_delivered(self) -> bool:
-        """Whether Alertmanager has sent it, or will do so within ``group_wait`` of its start."""
+        """Whether Alertmanager has presumably sent the alert, or is about to.
+
+        That is a page that was never inhibited, or any alert that has fired uninhibited for ``GROUP_WAIT``.
+        """
         return self.has_lasted or (self.problem.pages and self.covered_at == NEVER)
 
 
 class Published:
-    """The series of the problems that notify, and of those that have just ended.
+    """The series of ``raft_cluster_alert``: the problems that notify, and those that have just ended.
 
-    Prometheus and the direct alerts both get them from here.
+    The metrics and the direct alerts both read them here. For each verdict, call :meth:`update`, and then
+    :meth:`conclude`.
     """
 
     def __init__(self) -> None:
         self.series: dict[Key, AlertSeries] = {}
         self.fires_until: dict[Key, float] = {}
-        """When the alert of each series ends in Prometheus, unless its problem goes on."""
+        """When each alert stops firing in Prometheus, unless its problem goes on.
+
+        That is the end of its series, plus the ``keep_firing_for`` of its rule. So an entry can outlast its
+        series.
+        """
         self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
+        """When each problem was last muted, if that was within the last ``_UNMUTED`` seconds."""
         self._relayed_since: dict[Key, float] = {}
-        """The problems that another sidecar can export with their details."""
+        """Since when this sidecar holds back each problem whose details only another sidecar knows."""
         self._outage_at = NEVER
-        """When an outage last had a series."""
+        """When this sidecar last exported the alert of an outage."""
         self._blind_at: float | None = None
+        """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
         self._missed: Set[Key] = set()
-        """The covers of other sidecars that began while this one was blind. It has or overrules any other."""
+        """The inhibiting alerts that other sidecars raised while this one was blind, and that still fire.
+
+        Later ones need no entry: this sidecar raises them too, or overrules them.
+        """
 
     def update(
         self,
@@ -119,10 +187,11 @@ class Published:
         others: Set[Key],
         departed: Sequence[tuple[str, ...]] = (),
     ) -> None:
-        """Take the present problems.
+        """Start, continue, hold or end each series, according to the problems in ``notices``.
 
-        ``lost`` is the lost quorum that an isolated node suspects. ``others`` are the :meth:`covering` alerts
-        of the other sidecars, and ``departed`` has the :meth:`departed` voters of each.
+        ``witness`` is how much this sidecar knows. ``lost`` is the lost quorum that it suspects if its node
+        is isolated. ``others`` are the inhibiting alerts in the reports (see :meth:`covering`), and
+        ``departed`` has the result of :meth:`departed` from each report.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
@@ -130,6 +199,8 @@ class Published:
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
         relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
+        # First treat each series that is still held as ended. The loop then revives those whose problem goes
+        # on.
         kept = {key: _ended(series) for key, series in self.series.items() if _is_held(series, witness, now)}
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
@@ -138,6 +209,8 @@ class Published:
                 self._muted_at[problem.key] = now
             elif series := self._series(problem, level, departed, now):
                 kept[problem.key] = series
+        # Drop the consequences that have not notified yet. Then note which of the other alerts are inhibited,
+        # because that decides for how long they are held.
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.covering(now), *self._missed}
         present = {key: _with_covers(series, firing, now) for key, series in present.items()}
@@ -152,7 +225,7 @@ class Published:
             self._outage_at = now
 
     def conclude(self, seen: CheckInput, verdict: Verdict, probed: Measurement | None = None) -> None:
-        """Add what the verdict says about the writes to each series.
+        """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts.
 
         ``probed`` is the latest outage that the write probes have measured.
         """
@@ -162,17 +235,24 @@ class Published:
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
-        """Return whether this sidecar was alone lately, and suspected an outage."""
+        """Return whether this sidecar was alone and suspected an outage in the last ``OUTAGE_HELD`` s."""
         suspicions = (each for each in self.series.values() if each.is_suspicion)
         return any(now - each.at < OUTAGE_HELD for each in suspicions)
 
     def covering(self, now: float) -> tuple[Key, ...]:
-        """Return the alerts that can hide others, and that fire because of this sidecar."""
+        """Return the alerts that fire because of this sidecar, and that can inhibit others.
+
+        They go into the report, so that a new sidecar knows which of its alerts are inhibited.
+        """
         firing = (key for key, until in self.fires_until.items() if until > now or key in self.series)
         return tuple(key for key in firing if key[0] in COVERING)
 
     def departed(self, state: ClusterState) -> tuple[str, ...]:
-        """Return the ids in the label of RaftQuorumAtRisk, unless all of them are voters."""
+        """Return the ids in the label ``missing`` of RaftQuorumAtRisk, if one of them is no longer a voter.
+
+        They go into the report. A new sidecar may not know a voter that has left, but must export the same
+        label.
+        """
         page = self.series.get((QUORUM_AT_RISK.name, ""))
         if page is None or page.is_suspicion:
             return ()
@@ -180,22 +260,31 @@ class Published:
         return () if voters.issuperset(page.problem.missing_ids) else page.problem.missing_ids
 
     def for_alertmanager(self, state: ClusterState) -> list[AlertSeries]:
-        """Return the series that this sidecar sends by itself."""
+        """Return the series that this sidecar sends directly to Alertmanager, without Prometheus."""
         return [series for series in self.series.values() if _is_sent_directly(series, state)]
 
     def _with_texts(self, series: AlertSeries, seen: CheckInput, verdict: Verdict) -> AlertSeries:
-        """Alertmanager sends a covered alert, or its end, after the cover. Old news would then be wrong."""
+        """Return a series with its resolution text, and without statements that may be outdated on arrival.
+
+        Alertmanager sends an inhibited alert, or its end, only after the inhibiting alert has ended. By then,
+        writes may work again. So an inhibited series has no resolution, and does not say that writes fail.
+        """
         problem = series.problem
         if series.covered_at == seen.now:
             text = problem.text.removesuffix(if_no_writes(verdict)).strip()
             return series._replace(problem=replace(problem, text=text), resolution="")
-        if problem.check is TEST_ALERT:  # it is not held, so it needs its last text from the start
+        # The test alert is not held after its end, so it needs its resolution from the start.
+        if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
         resolution = self.resolutions.of(problem, seen, verdict) if series.has_ended else ""
         weight = int(series.weight) + _REPAIRED_WEIGHT if resolution and verdict.writes else series.weight
         return series._replace(resolution=resolution, weight=weight)
 
     def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
+        """Return the series of a muted problem if it must stay for now. Otherwise, the result is empty.
+
+        A delivered alert that can inhibit others stays for ``MUTED_HELD`` seconds, so that those end first.
+        """
         known = self.series.get(muted)
         stays = known and known.is_delivered and muted[0] in COVERING and now - known.at < MUTED_HELD
         return {muted: known} if known and stays else {}
@@ -203,16 +292,23 @@ class Published:
     def _series(
         self, problem: Problem, level: Witness, departed: Sequence[tuple[str, ...]], now: float
     ) -> AlertSeries | None:
-        """Return the series of a problem that goes on, or that begins to notify."""
-        # The tenths let the rules take the text of the sidecar that knows most about the cause.
+        """Return the new or continued series of a problem that is not muted. None if it does not get one.
+
+        ``level`` is the whole part of the weight. An existing series goes on with its labels, unless the
+        problem names a further missing voter: that starts a new alert.
+        """
+        # The rules use the text with the highest weight. So the tenths are higher if this sidecar has found
+        # the problem itself (+0.2), and if it knows the cause (+0.1).
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
         known = self.series.get(problem.key)
+        # Just after an outage, voters that are on their way back raise no page, unless it was sent before.
         ends_outage = problem.is_mending and now - self._outage_at < _MENDING
         is_over = ends_outage and not (known and known.is_delivered)
         if problem.waits_for or is_over:
             return None
         if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
             return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
+        # A new alert waits while another sidecar can export it with more details, and just after a mute.
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
         if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
@@ -220,15 +316,23 @@ class Published:
 
 
 def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
+    """Return a series with ``covered_at`` and ``has_lasted`` updated. ``firing`` are the alerts that fire."""
     if any(is_covered(series.problem.key, other) for other in firing):
-        # A scrape and an evaluation add to its group_wait, so the cover may have overtaken a ticket.
+        # A ticket that becomes inhibited no longer counts as sent. A scrape and an evaluation add to its
+        # ``group_wait``, so the inhibiting alert may have reached Alertmanager before the ticket was sent.
         return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
 
 
 def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -> Problem:
-    """A new sidecar knows only the seats that are still vacant. With that label, it would page again."""
+    """Return a ``quorum_at_risk`` with the label ``missing`` that the other sidecars already export.
+
+    A new sidecar knows only the seats that are still vacant. For example, n2 and n3 have left, and n2 has
+    been replaced. With only n3 in its label, the alert would be a new one, and would page again.
+
+    ``departed`` has the ids in the label of each sidecar. Other problems are returned unchanged.
+    """
     if problem.check is not QUORUM_AT_RISK:
         return problem
     earlier = (ids for ids in departed if set(problem.missing_ids) < set(ids))
@@ -236,13 +340,28 @@ def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -
 
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
-    """The time is limited, because some set-ups can never prove that writes work."""
+    """Return a series with ``doubted_at`` set to ``now``, unless the verdict proves that writes work.
+
+    The doubt ends ``OUTAGE_HELD`` seconds after the problem at the latest, because some set-ups can never
+    prove that writes work.
+    """
     is_open = not verdict.writes and now - series.at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
 
 
 def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices: Notices) -> float:
-    """Return the end of a series. One that was not delivered must not be sent after the repair."""
+    """Return until when a series is exported if its problem does not fire again.
+
+    - If its check is not held, it ends with its problem.
+    - If Alertmanager has not sent it, it ends with its problem too, or it would be sent after the repair.
+      :func:`_hidden_until` has one exception.
+    - An alert that is not about writes stays for ``HELD``, plus the ``held_longer`` of its check.
+    - An outage stays for ``OUTAGE_HELD`` after writes work again. It also stays for ``SHORTEST`` in total,
+      unless another page is waiting for its end.
+
+    For example, the quorum is lost for 6 s, and its alert is exported for 60 s. But if a voter is still down,
+    the alert ends about 20 s after the outage, so that RaftQuorumAtRisk can page.
+    """
     check = series.problem.check
     if not check.is_held:
         return series.at
@@ -257,7 +376,13 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
 
 
 def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
-    """Return until when a covered ticket stays. It hides RaftExporterDown, which needs 30 s to end."""
+    """Return until when an inhibited ticket is held, if it inhibits other alerts itself. Else ``NEVER``.
+
+    For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. The last one
+    needs 30 s to end, so RaftPeerOffline stays for up to 30 s after the repair. But it must end 30 s before
+    the page that inhibits it, or Alertmanager would send it. A ticket that has fired for less than
+    ``GROUP_WAIT`` is not held.
+    """
     key = series.problem.key
     if series.problem.pages or key[0] not in COVERING or series.at - series.since < GROUP_WAIT:
         return NEVER
@@ -266,7 +391,14 @@ def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> fl
 
 
 def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
-    """Alertmanager keeps the last text, so it must have the details. No Prometheus confirms a suspicion."""
+    """Return whether this sidecar sends a series to Alertmanager itself.
+
+    Alertmanager keeps the text that it got last, so only the sidecars that have found a problem send it: they
+    know its details. Any sidecar sends an unverified problem.
+
+    Without Prometheus, nothing overrules a wrong suspicion. So a sidecar sends one only if no other sidecar
+    has ever answered it, and sends ``writes_unknown`` only if the sidecars of most voters have that problem.
+    """
     problem = series.problem
     if problem.check is WRITES_UNKNOWN:
         return state.knows_members and is_most(len(problem.sidecars), len(state.members.voters))
@@ -274,15 +406,20 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
         is_mere_isolation = not problem.sidecars
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
         return is_only_sidecar and not (is_mere_isolation or series.has_ended)
-    # A vote for a lost quorum can count for a missing leader, which then is no finding of any sidecar.
+    # ``own`` is not enough: this sidecar's vote for a lost quorum can count for ``no_leader``, which may then
+    # be no sidecar's own finding.
     return problem.own or state.node.id in problem.sidecars or problem.phase is Phase.UNVERIFIED
 
 
 def _awaits_details(problem: Problem, notices: Notices) -> bool:
-    """Return whether Prometheus should first get a ticket from the only sidecar that knows its details.
+    """Return whether this sidecar delays an alert, so that a better informed sidecar exports it first.
 
-    Alertmanager sends the first text. A page can't wait, and neither can a ticket that inhibits another one.
-    The exception is a page about a voter that this sidecar has never known: it would lack that voter's label.
+    Alertmanager sends a ticket with its first text. If only one sidecar can detect the problem, only that one
+    knows the details, so the others wait for ``SHORTEST`` seconds.
+
+    A page does not wait, and neither does a ticket that inhibits another one. The exception is
+    RaftQuorumAtRisk about a voter that this sidecar has never known, because the alert would lack that
+    voter's label.
     """
     if problem.check is QUORUM_AT_RISK:
         return not (problem.own or problem.members or problem.missing_ids)
@@ -293,35 +430,54 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
 
 
 def _with_labels_of(first: Problem, problem: Problem) -> Problem:
-    """An alert keeps its labels. With others, Alertmanager would send it again."""
+    """Return ``problem`` with the labels that its alert had at the start, in ``first``.
+
+    With different labels, it would be a new alert, and Alertmanager would send it again.
+    """
     return replace(problem, missing_ids=first.missing_ids, peer_label=first.peer_label, name=first.name)
 
 
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
+    """Return whether a series is still exported even if its problem has ended.
+
+    A sidecar that is alone, or whose node is not a member, can't tell whether a problem of the cluster has
+    ended. It holds only its suspicions, and the alerts about its own node.
+    """
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
     return (can_judge or series.is_suspicion) and now < series.held_until
 
 
 def _ended(series: AlertSeries) -> AlertSeries:
-    """Return a series that is only held. It keeps its title, because its alert still fires."""
+    """Return a series as it is exported after its problem has ended.
+
+    It keeps its title, because its alert still fires. Its step becomes ``LAST_STEP``, and its weight drops.
+    """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
     problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
     return series._replace(problem=problem, weight=int(series.weight) + _HELD_WEIGHT)
 
 
 def _if_it_persists(problem: Problem) -> str:
-    """The only page of an outage that comes and goes can have the text from one of its pauses."""
+    """Return the text for the held alert of an outage: the beginning of its step, in case writes still fail.
+
+    If an outage comes and goes, its only page can be sent during a pause, with the text of the held series.
+    So that text must still say what to do. It has as many whole sentences as fit into one label. For other
+    problems, the text is empty.
+    """
     if not problem.check.is_about_writes:
         return ""
-    condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "  # that step has one
+    # The step of an unverified problem already has a condition of its own.
+    condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "
     sentences, end, _ = f"{condition}{problem.step} "[:LABEL_LENGTH].rpartition(". ")
     return f"{sentences}{end}".strip()
 
 
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
-    """Return whether another series notifies in place of this one, which has not notified yet.
+    """Return whether a series is dropped because it is a consequence of another one, which notifies instead.
 
-    The other one must not weigh less. Otherwise, the rules could reject it, and neither would notify.
+    A series that began at least ``GROUP_WAIT`` before the other one stays: it has notified, and dropping it
+    would report it as resolved. It also stays if the other one has a lower witness level, because the rules
+    could then reject the other one, and neither would notify.
     """
     part = series[key]
     return any(
@@ -333,7 +489,12 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
 
 
 def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterator[tuple[Problem, Witness]]:
-    """Yield each problem with the whole part of its weight. Some need no votes, or are already proven."""
+    """Yield each problem that may be exported, with the witness level that is the whole part of its weight.
+
+    Usually, that is this sidecar's own level. Two kinds of agreed problems get the highest level at any
+    sidecar: those that need no vote, and a lost quorum or missing leader, which the verdict has already
+    proven. Of the suspected problems, only those about an outage are exported.
+    """
     for problem in notices.problems:
         if problem.check.needs_one_sidecar or problem.check.means_no_majority:
             yield problem, Witness.MOST_REPORTS

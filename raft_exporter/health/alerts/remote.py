@@ -1,4 +1,8 @@
-"""A sidecar that reaches only the API of a server, as from a bastion. This changes texts, but no alert."""
+"""Detects that this sidecar reaches only the API of its server, as when it runs on a bastion host.
+
+All its probes then fail, and its findings would blame a cluster that works. The same alerts still fire, but
+``notifications.py`` and ``status.py`` replace their texts with the advice to move the sidecar.
+"""
 
 from __future__ import annotations
 

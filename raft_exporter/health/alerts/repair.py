@@ -1,7 +1,8 @@
-"""Shows Prometheus that an incident is over.
+"""Notices the repair of an incident, which the sidecar exports as ``raft_cluster_repair``.
 
-The rules keep the last sample of a silent sidecar for some minutes. If that sample outlasted the alert that
-covers it, Alertmanager would send it after the repair.
+The rules keep the last sample of a silent sidecar for some minutes, so that its alerts survive its restart.
+But such an old sample can outlast the alert that inhibits it, and Alertmanager would then send it after the
+repair. So the rules ignore old samples while another sidecar reports a repair.
 """
 
 from __future__ import annotations
@@ -18,40 +19,56 @@ from raft_exporter.health.problems.inhibition import COVERED, COVERING
 from raft_exporter.health.verdict.verdict import Verdict
 
 PAGE_RANGE: Final = 210
-"""Seconds for which the rule of a page keeps the last sample. That of a ticket keeps it for less."""
+"""Seconds for which the rule of a page keeps the last sample of a silent sidecar.
+
+The rule of a ticket keeps it for a shorter time.
+"""
 
 
 class Repair(IntEnum):
-    """What is back: the value of ``raft_cluster_repair``."""
+    """What works again after an incident: the value of ``raft_cluster_repair``."""
 
     WRITES = 1
+    """Writes work."""
     TOLERANCE = 2
+    """Writes work, and the cluster can tolerate the failure of a voter."""
 
 
 def ending_repair(check: HealthCheck) -> Repair | None:
-    """Return the repair that ends the old samples of a check. None if no alert can hide it."""
+    """Return the repair after which the rule of a check ignores the old samples of silent sidecars.
+
+    None if no other alert can inhibit the alert of this check.
+    """
     if check.name not in COVERED:
         return None
     return Repair.TOLERANCE if check is QUORUM_AT_RISK else Repair.WRITES
 
 
 class Repairs:
-    """Remembers when the sidecars last reported the end of a problem that can hide others."""
+    """Remembers when this sidecar last saw each kind of repair.
+
+    A repair is the end of a problem whose alert can inhibit others, at any sidecar, while writes work.
+    """
 
     def __init__(self) -> None:
         self._seen_at = dict.fromkeys(Repair, NEVER)
         self._tolerant_since = inf
-        """After an election, a voter counts for some seconds even if the new leader can't reach it."""
+        """Since when the cluster has been able to tolerate a failure. Infinite while it can't.
+
+        That must last for ``SETTLES_IN`` seconds: after an election, a voter counts for some seconds even if
+        the new leader can't reach it.
+        """
 
     def update(self, verdict: Verdict, ended: Iterable[Key], now: float) -> None:
-        """Take a verdict, and the problems that have ``ended`` lately at this sidecar.
+        """Look for a repair in a verdict. ``ended`` are the problems that have ended lately at this sidecar.
 
-        A new problem does not undo a repair: the old samples would fire again.
+        A new problem does not undo a repair, because the old samples would then raise their alerts again.
         """
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
         has_ended = any(name in COVERING for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
-        if verdict.alone:  # it drops its own series, so the old samples are needed
+        # A sidecar that is alone drops its own series, so the rules need the old samples again.
+        if verdict.alone:
             self._seen_at = dict.fromkeys(Repair, NEVER)
         elif has_ended and verdict.writes:
             self._seen_at[Repair.WRITES] = now
@@ -59,7 +76,10 @@ class Repairs:
                 self._seen_at[Repair.TOLERANCE] = now
 
     def recent(self, now: float) -> Repair | None:
-        """Return what is back, for as long as Prometheus can have a sample from before."""
+        """Return the best repair of the last ``PAGE_RANGE`` seconds, or None.
+
+        After that time, the rules have no sample from before the repair.
+        """
         return max((repair for repair, at in self._seen_at.items() if now - at < PAGE_RANGE), default=None)
 
 

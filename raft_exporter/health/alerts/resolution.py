@@ -1,7 +1,9 @@
-"""What a resolved notification says: what has ended, and what is true now.
+"""Writes the text of a resolved notification: what has ended, and what is true of the cluster now.
 
-A resolved alert has the texts that it last fired with. So this is a separate text, which receivers show only
-for a resolved alert.
+Alertmanager sends a resolved alert with the texts that it last fired with. So the sidecar exports this text
+in a separate label while it holds the series, and receivers show it only for a resolved alert.
+
+``prometheus_series.py`` feeds this module, and asks it for the text of each series that has ended.
 """
 
 from __future__ import annotations
@@ -22,32 +24,41 @@ from raft_exporter.health.verdict.write_meter import Measurement
 from raft_exporter.health.voters.standing import Standing
 
 ALL_WELL: Final = "All voters work."
-"""The example for Slack is green only for a text with this sentence."""
+"""The last sentence of a resolution if no voter is missing.
+
+The example template for Slack is green only if the text has this sentence.
+"""
 TEST_ENDED: Final = "The test alert has ended."
 _UNNOTICED: Final = 5.0
-"""Seconds of an outage that the sidecars can miss at its start and its end."""
+"""Seconds that are added to the estimated length of an outage: the sidecars can miss its start and end."""
 _SAME_PAGE: Final = 30.0
-"""Seconds after its last series in which the pager may not have heard of the end of an outage."""
+"""Seconds after the end of an outage's series in which a new outage counts as the same one.
+
+The pager may not have received the end of the first one yet.
+"""
 
 
 class Resolutions:
-    """Measures each outage, and words the end of a problem."""
+    """Measures how long each outage lasts, and writes the text for a problem that has ended."""
 
     def __init__(self) -> None:
         self._worked_at = self._outage_at = NEVER
         """When writes last worked, and when an outage last had a series."""
         self._began: float | None = None
+        """When the present outage began. None if there is no outage."""
         self._ended = 0.0
+        """The last time at which writes were not known to work."""
         self._is_exact = False
-        """A sidecar has seen writes work before the outage."""
+        """Whether the outage's start is known, because this or another sidecar saw writes work before it."""
         self._probed_end: float | None = None
-        """When the write probes last failed, if they have measured the outage up to a write that worked."""
+        """The end of the outage as the write probes have measured it. None until they work again."""
         self._was_sealed = False
 
     def update(self, verdict: Verdict, outages: Sequence[Problem], probed: Measurement | None) -> None:
-        """Take each outage that has a series. It lasts until writes work.
+        """Track the present outage. ``outages`` are the problems about writes that have a series.
 
-        ``probed`` is the latest outage that the write probes have measured. Its times replace the estimates.
+        An outage lasts until writes work again. ``probed`` is the latest outage that the write probes have
+        measured. Its times replace the estimates from the verdicts.
         """
         now = verdict.vote.now
         if outages:
@@ -60,6 +71,11 @@ class Resolutions:
             self._worked_at = now
 
     def _follow(self, verdict: Verdict, outages: Sequence[Problem], probed: Measurement | None) -> None:
+        """Find the start of the present outage, and its end if the write probes have measured that.
+
+        The best start is the first failed probe, then the last time that writes worked, and else the start of
+        the oldest problem. A sidecar that has missed the start takes it from a report.
+        """
         self._outage_at = verdict.vote.now
         if self._began is None:
             since = min(each.since for each in outages)
@@ -81,15 +97,22 @@ class Resolutions:
         return self._began if self._is_exact else None
 
     def outage_age(self, now: float) -> float | None:
-        """Return the seconds since the outage began, for the sidecars that have missed that."""
+        """Return the seconds since the outage began, or None if that is unknown.
+
+        The value goes into the report, for the sidecars that have missed the start.
+        """
         return None if self.outage_start is None else max(now - self.outage_start, 0.0)
 
     def of(self, problem: Problem, seen: CheckInput, verdict: Verdict) -> str:
-        """Return the text for a problem that has ended. It is empty without evidence of a repair."""
+        """Return the resolution text for a problem that has ended. Empty without evidence of a repair."""
         check = problem.check
-        if not verdict.writes:  # any other alert may be about to get a cover, and is then resolved much later
+        # While writes are not known to work, only an alert about writes gets a text. Any other alert may be
+        # about to be inhibited, and its resolved notification is then sent much later.
+        if not verdict.writes:
             return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
-        if seen.trends.elections.has_unproven_leader:  # without a text, the alert of a suspicion would end
+        # A new leader is no proof of a repair yet. But an alert about writes needs some text: without one,
+        # the rules would end an alert that a suspicion has raised.
+        if seen.trends.elections.has_unproven_leader:
             return "A new leader was just elected." if check.is_about_writes else ""
         if check.affects_writes or (check.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
@@ -104,7 +127,11 @@ class Resolutions:
         return " ".join((beginning, *_voters(seen, verdict)))
 
     def _after(self) -> str:
-        """If all sidecars have missed the start, any duration could be far too short."""
+        """Return the length of the outage as the end of a sentence, such as ", after 40 s".
+
+        The text is empty if all sidecars have missed the start, because any figure could then be far too
+        short.
+        """
         if (began := self.outage_start) is None:
             return ""
         if self._probed_end is not None:
@@ -113,13 +140,17 @@ class Resolutions:
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:
-    """A series also ends with the only sidecar that has its problem, and while a restart explains it."""
+    """Return whether a problem has really ended: it is not in the verdict, and a sidecar's ballot is passing.
+
+    The end of its series does not prove that. A series also ends when the only sidecar with the problem
+    stops, and while the problem waits for a restart.
+    """
     is_open = any(each.key == problem.key for each in (*verdict.problems, *verdict.pending))
     return not is_open and verdict.vote.has_passed(problem)
 
 
 def _voters(seen: CheckInput, verdict: Verdict) -> Iterator[str]:
-    """Yield the sentences about the voters that are still missing."""
+    """Yield a sentence about each voter that is still missing, or ``ALL_WELL`` if the cluster is complete."""
     missing = {peer for peer in verdict.missing if verdict.voters[peer].standing is not Standing.UNKNOWN}
     cause_of = {
         peer: cause

@@ -1,4 +1,9 @@
-"""The state of the cluster in one word. ``ok`` needs proof: that no check fails is not enough."""
+"""Decides the status of the cluster in one word: ok, warning, critical or unknown.
+
+``ok`` needs proof, so it is not enough that no check fails. If the proof is missing, the status has a
+"doubt": a text that says why the sidecar can't tell. The input is the verdict and its notices. The command
+``health`` and the views show the result.
+"""
 
 from __future__ import annotations
 
@@ -45,14 +50,21 @@ class _Listed(Protocol):
 
 
 class Doubt(NamedTuple):
-    """Why the sidecar can't tell whether the cluster is well. A problem of ``check`` says the same."""
+    """Why the sidecar can't tell whether the cluster is well.
+
+    ``check`` names a check whose problem says the same as ``text``, so that a view need not show both.
+    """
 
     text: str = ""
     check: str = ""
 
 
 class HealthStatus(NamedTuple):
-    """``word`` is critical, else unknown if the sidecar can't tell whether writes work, else warning."""
+    """The status in one word, the reason for any doubt, and the effect.
+
+    ``word`` is the first of these that applies: ``critical``; ``unknown`` if the sidecar can't tell whether
+    writes work; ``warning``; ``unknown`` if it has any other doubt; ``ok``.
+    """
 
     word: str
     doubt: Doubt
@@ -70,7 +82,12 @@ def status_of(
     was_well: bool,
     has_unproven_leader: bool,
 ) -> HealthStatus:
-    """Return the status. ``was_well``: the sidecar saw no critical problem before those that are pending."""
+    """Return the status of the cluster.
+
+    ``failed_checks`` are the checks with an internal error. ``was_well`` is whether the sidecar saw the
+    cluster without a critical problem before the pending ones began. ``has_unproven_leader`` is whether the
+    leader is too new to prove that an outage is over.
+    """
     severities = _severities(sidecar, notices)
     about_leader = Doubt(_UNPROVEN_LEADER) if has_unproven_leader else None
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), about_leader)
@@ -91,7 +108,11 @@ def status_of(
 
 
 def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:
-    """If reports are turned off, nothing can confirm that writes fail. The suspicion then counts."""
+    """Return the severities of the problems that count for the status: all but muted ones and the test alert.
+
+    If reports are turned off, no other sidecar can confirm that writes fail. A suspected outage then counts
+    too.
+    """
     suspected = () if sidecar.uses_reports else notices.suspected
     problems = (*notices.problems, *(problem for problem in suspected if problem.check.affects_writes))
     return {
@@ -102,7 +123,10 @@ def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:
 
 
 def headline(word: str, problems: Sequence[_Listed], pending: Sequence[_Listed]) -> str:
-    """Return the status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
+    """Return the status ``word``, or a more precise word in place of ``ok``.
+
+    That is ``confirming`` if a problem is pending and not muted, and else ``muted`` if a problem is muted.
+    """
     if word != OK:
         return word
     if any(not problem.muted for problem in pending):
@@ -144,7 +168,11 @@ def _doubts_about_writes(
 
 
 def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
-    """A server that refuses to run after its removal can't return with its data."""
+    """Return the doubt of a sidecar whose node the cluster has removed.
+
+    If the server itself reports its removal, it can't return with its data, and the text adds the step for
+    that.
+    """
     if sidecar.node_failure != KNOWS_REMOVAL.name:
         return Doubt(REMOVED)
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
@@ -152,7 +180,11 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 
 
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
-    """Beside a sealed server, the text is that of the page, which only Prometheus or the others confirm."""
+    """Return the doubt of a sidecar that does not know the members of its cluster, with the likely reason.
+
+    Beside a sealed server, all servers may be sealed. The text is then that of the page for this case, which
+    only Prometheus or the other sidecars can confirm.
+    """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:
         return Doubt(about.text(f"{NOT_JOINED.summary} {NOT_JOINED.step}"))
@@ -168,7 +200,10 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
 
 
 def _has_all_possible_proof(state: ClusterState, verdict: Verdict, now: float) -> bool:
-    """Return whether a quorum works, in a set-up whose sources never show a leader, such as probes alone."""
+    """Return whether a quorum takes part, in a set-up that never shows a leader, such as probes alone.
+
+    Such a set-up can never prove more, so the unknown leader is no reason for a doubt.
+    """
     shows_leader = state.node.leader_reported_at > NEVER or state.role(now) is not Role.UNKNOWN
     if shows_leader or verdict.has_leader is not None or state.is_api_down or verdict.quorum is None:
         return False
@@ -185,11 +220,12 @@ def _other_doubts(
     failed_checks: Collection[str],
     was_well: bool,
 ) -> Iterator[Doubt]:
-    """Yield what else keeps the status from being ok."""
+    """Yield the doubts that are not about writes, but still keep the status from being ``ok``."""
     if failed_checks:
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
     yield from _unknown_voters(state, verdict, notices)
-    if not was_well:  # the problem may have paged long ago
+    # If the sidecar has not seen the cluster well, a problem that is pending here may have paged long ago.
+    if not was_well:
         yield from (
             _doubt(problem) for problem in notices.pending if problem.pages or problem.check is NODE_ISOLATED
         )
@@ -216,7 +252,10 @@ def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> 
 
 
 def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
-    """Yield a doubt if only new sidecars report. They have forgotten what a missing one had found."""
+    """Yield a doubt if a voter's sidecar does not report, and all sidecars that do report have just started.
+
+    The new sidecars have forgotten any problem that the missing one had found.
+    """
     reports = verdict.vote.recent
     voters = (member.server.id for member in state.members.voters if member.has_sidecar)
     missing = [peer for peer in voters if peer not in reports]
@@ -229,7 +268,7 @@ def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
 
 
 def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Iterator[Doubt]:
-    """Yield the voters that use up the failure tolerance, although no check fails for them."""
+    """Yield a doubt for each voter that uses up the failure tolerance, although no check fails for it."""
     if verdict.quorum and verdict.quorum.failure_tolerance == 0:
         for peer, voter in verdict.voters.items():
             if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
@@ -237,7 +276,7 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
 
 
 def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Doubt]:
-    """Yield a doubt if too few voters remain to tolerate a failure. The checks wait longer."""
+    """Yield a doubt if too few voters remain to tolerate a failure. The checks report that only later."""
     voters, expected = len(state.members.voters), state.roster.size
     if voters < FAULT_TOLERANT <= expected and VOTERS_MISSING.name not in sidecar.disabled:
         yield Doubt(
@@ -246,7 +285,10 @@ def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Dou
 
 
 def _unknown_failures(state: ClusterState, now: float) -> Iterator[Doubt]:
-    """Yield the failed voters that were removed before this sidecar started. It has no state for them."""
+    """Yield a doubt for each failed voter that was removed before this sidecar started.
+
+    The sidecar knows only the vacant seat, and can't see the state of that server.
+    """
     for peer, seat in state.roster.vacancies.items():
         if seat.failed and peer not in state.members and peer not in state.muted(now):
             text = f"{seat.name} was removed after a failure, and this sidecar can't see it."
@@ -260,6 +302,6 @@ def _doubt(pending: Problem) -> Doubt:
 
 
 def _ticket(notices: Notices) -> str:
-    """Return the check that says that this sidecar can't see all members, if it fires."""
+    """Return the name ``state_unknown`` if that check fires at this sidecar. Otherwise, an empty text."""
     fires = any(problem.check is STATE_UNKNOWN and problem.own for problem in notices.problems)
     return STATE_UNKNOWN.name if fires else ""

@@ -1,4 +1,8 @@
-"""How much a sidecar knows. In Prometheus, one that knows more overrules a suspicion."""
+"""Rates how much this sidecar knows about its cluster.
+
+The level is exported as ``raft_cluster_witness``, and is the whole part of the value of most alert series.
+The rules compare the sidecars by it: one that knows more overrules the suspicion of one that knows less.
+"""
 
 from __future__ import annotations
 
@@ -14,17 +18,22 @@ class Witness(IntEnum):
     """How much a sidecar knows about its cluster: the value of ``raft_cluster_witness``."""
 
     NO_MEMBER = 0
+    """The node is not a member of the cluster."""
     ALONE = 1
+    """The sidecar finds no working majority, and too few other sidecars report to confirm that."""
     STARTING = 2
-    """It starts, does not know the members, or has no proof that the cluster works."""
+    """The sidecar is starting, does not know the members, or has no proof that the cluster works."""
     FEW_REPORTS = 3
+    """The sidecar can judge the cluster, but has credible reports from only a minority of the voters."""
     MOST_REPORTS = 4
+    """The sidecar has credible reports from a majority of the voters, its own included."""
 
 
 def witness_of(state: ClusterState, verdict: Verdict, *, started: bool, has_suspected: bool) -> Witness:
-    """Return how much this sidecar knows. Before it has ``started``, its problems stay pending.
+    """Return how much this sidecar knows. ``started`` is whether its wait for the cluster's start is over.
 
-    If it ``has_suspected`` an outage just now, its leader may last only a moment, as on slow links.
+    ``has_suspected`` is whether it suspected an outage just now. Without the reports of most voters, it then
+    overrules no other sidecar: on slow links, each sidecar sees a leader for a moment now and then.
     """
     if state.is_member is False or state.was_removed or state.identities.is_outsider:
         return Witness.NO_MEMBER
