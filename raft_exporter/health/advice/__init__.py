@@ -1,1 +1,4 @@
-"""Whether a restart is safe, and how to recover a lost quorum."""
+"""Decides from the verdict whether a restart is safe, and how to recover a lost quorum.
+
+Neither step can be undone, so the advice needs proof, and refuses if the sidecar can't tell.
+"""

@@ -1,6 +1,9 @@
-"""Whether a cluster has to be recovered with ``peers.json``, and with which members.
+"""Decides whether the cluster has to be recovered with ``peers.json``, and with which members.
 
-The operator names the lost members. A stopped member that is not named still has its data.
+``recovery-plan`` calls this with the members from a sidecar's API. A recovery can lose writes, so the plan
+names the least drastic remedy that restores the quorum.
+
+The operator names the members that are lost for good. A stopped member that is not named still has its data.
 """
 
 from __future__ import annotations
@@ -16,11 +19,17 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks import ABOUT_WRITES
 
 _UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN, State.OFFLINE}
-"""The states of members that may be lost. An isolated sidecar reports all others as unknown."""
+"""The states in which a member may be lost.
+
+``unknown`` is among them, because an isolated sidecar reports all other members as unknown.
+"""
 
 
 class Known(Protocol):
-    """What the plan needs to know about a member. The API has it, so that a command can make the plan."""
+    """What the plan needs to know about a member.
+
+    The members in the HTTP API have these fields, so a command can make the plan outside of the sidecar.
+    """
 
     @property
     def id(self) -> str: ...  # noqa: D102
@@ -44,21 +53,23 @@ _M = TypeVar("_M", bound=Known)
 
 
 class Remedy(Enum):
-    """What the cluster needs."""
+    """What the operator has to do to get a working cluster."""
 
     NOTHING = auto()
     REPAIR = auto()
     """Enough voters run, but they accept no writes."""
     UNSEAL = auto()
+    """Enough voters run, but some of them must be unsealed."""
     START = auto()
-    """With the stopped members, there is a quorum."""
+    """Starting the stopped voters restores the quorum."""
     RESTORE = auto()
     """No member has its data, so only a snapshot helps."""
     CLARIFY = auto()
-    """A member may still run with newer data, so none can be removed safely."""
+    """Find out what happened to the unclear members first: one of them may still run with newer data."""
     REPAIR_SURVIVORS = auto()
-    """A recovered cluster would depend on a voter that is stalled."""
+    """Repair a hung survivor first, because the recovered cluster would depend on it."""
     RECOVER = auto()
+    """Write ``peers.json`` with the survivors."""
 
 
 @dataclass(frozen=True)
@@ -70,20 +81,25 @@ class RecoveryPlan(Generic[_M]):
     """The members that have their data: running, sealed or stopped."""
     lost: tuple[_M, ...]
     unclear: tuple[_M, ...]
+    """The members that are not known to run or to be stopped, and that the operator has not named as lost."""
     voters: tuple[_M, ...]
     """The survivors that vote after the recovery. If only non-voters remain, they all do."""
     missing_voters: int
     """The number of lost voters that have to return for a quorum."""
     missing_entries: int | None
-    """By how many entries the other members were ahead of these voters when last seen. None if unknown."""
+    """How many log entries the recovery may lose. None if that is unknown.
+
+    That is how far the other members' logs were ahead of the logs of ``voters`` when they were last seen.
+    """
 
 
 def plan_recovery(
     members: Iterable[_M], lost: Collection[str] = (), *, blocked: bool, works: bool
 ) -> RecoveryPlan[_M]:
-    """Plan the recovery without the members in ``lost``.
+    """Plan the recovery of a cluster without the members whose ids are in ``lost``.
 
-    The verdict has a problem that stops the writes (``blocked``), or it says that the cluster ``works``.
+    ``blocked`` is whether the verdict has a problem that may stop writes. ``works`` is whether the verdict
+    says that the cluster works, which makes any remedy unnecessary.
     """
     present = [member for member in members if not member.removed]
     gone = [member for member in present if member.id in lost] or _lost_by_default(present)
@@ -108,12 +124,19 @@ def plan_recovery(
 
 
 def may_be_blocked(checks: Iterable[str], *, lost_or_alone: bool) -> bool:
-    """Return whether writes may fail, by the checks that are firing or pending."""
+    """Return whether writes may fail. ``checks`` are the names of the checks that are firing or pending.
+
+    ``lost_or_alone`` is whether the quorum is lost, or the sidecar is alone.
+    """
     return lost_or_alone or not ABOUT_WRITES.isdisjoint(checks)
 
 
 def _lost_by_default(members: Sequence[_M]) -> list[_M]:
-    """Return the stopped members if all others run. Otherwise, they may be the ones that have survived."""
+    """Return the members that count as lost if the operator names none.
+
+    These are the stopped members, but only if all other members run. Otherwise, the stopped members may be
+    the ones that have survived, and the result is empty.
+    """
     is_clear = any(map(_remains, members)) and not any(map(_is_unclear, members))
     return list(filter(is_stopped, members)) if is_clear else []
 
@@ -138,7 +161,7 @@ def _remedy(survivors: Sequence[Known], needed: int, *, blocked: bool, any_uncle
 
 
 def runs(member: Known) -> bool:
-    """Return whether a process of the member answers, or hangs, so that it can't be lost."""
+    """Return whether a member's process answers or hangs. Such a member exists, and so is not lost."""
     return _remains(member) or (member.reason is Reason.BAD_ANSWER and member.process_runs is not False)
 
 
@@ -148,11 +171,12 @@ def hangs(member: Known) -> bool:
 
 
 def _remains(member: Known) -> bool:
+    """Return whether a member is known to exist: it is reachable or sealed, or its process runs or hangs."""
     return member.judged_state not in _UNCLEAR or member.sealed or bool(member.process_runs) or hangs(member)
 
 
 def is_stopped(member: Known) -> bool:
-    """Return whether the sidecar on its host reports that its process is gone."""
+    """Return whether a member is offline, and the sidecar on its host reports that its process is gone."""
     return member.judged_state is State.OFFLINE and member.process_runs is False and not member.sealed
 
 

@@ -1,4 +1,8 @@
-"""Whether a member may be restarted now. A yes needs proof in the verdict that the quorum stays."""
+"""Decides whether a member may be restarted now. This is the answer of ``safe-to-restart``.
+
+A yes needs proof in the verdict that the other voters keep the quorum while the member is away. If the
+sidecar can't tell, the answer is no, with the reasons.
+"""
 
 from __future__ import annotations
 
@@ -42,18 +46,21 @@ class RestartAdvice(Struct, frozen=True):
     safe: bool
     reasons: tuple[str, ...]
     leader: bool
-    """It leads the cluster, so restart it last: the election of another leader interrupts the writes."""
+    """Whether the member leads. Restart the leader last, because an election interrupts the writes."""
     away_seconds: float | None
-    """How long it can be away before it needs a snapshot to catch up. Null: there is no limit now."""
+    """How long the member can be away before it needs a snapshot to catch up.
+
+    That follows from how fast the log grows. Null: there is no limit at present.
+    """
     urgent: str = ""
-    """What to do if it comes before all other members, because it is a leader that blocks the writes."""
+    """The first step if the member must restart before all others, as a leader that blocks the writes."""
     reserved: bool | None = None
-    """Whether most sidecars have reserved the next restart for it. Null without reports."""
+    """Whether most sidecars have reserved the next restart for this member. Null if reports are off."""
     not_reserved: str = ""
-    """Why they have not."""
+    """Why the restart is not reserved for this member. Empty if it is."""
     address: str = ""
     unchecked: str = ""
-    """What a yes assumes, because the sidecar can't see it without reports, or without ports to probe."""
+    """What a safe restart assumes without proof, because reports are off or there are no ports to probe."""
 
 
 def restart_advice(
@@ -65,7 +72,7 @@ def restart_advice(
 
 @dataclass(frozen=True)
 class _Restart:
-    """The restart of the member ``peer``. Each generator yields reasons against it."""
+    """Collects the reasons against restarting the member ``peer``. The restart is safe if there are none."""
 
     state: ClusterState
     health: HealthChecks
@@ -99,16 +106,19 @@ class _Restart:
 
     @property
     def _is_first(self) -> bool:
+        """Whether ``peer`` is the leader that must restart before all other members."""
         return self._first is not None and self._first.peer == self.peer
 
     @property
     def _others(self) -> list[str]:
+        """The ids of the voters other than ``peer``."""
         return [member.server.id for member in self.state.members.voters if member.server.id != self.peer]
 
     def _worded(self, problem: Problem) -> Problem:
         return worded(problem, self.state, self.health.sidecar)
 
     def _why_not_reserved(self) -> str:
+        """Return why the next restart is not reserved for ``peer``. Empty if it is reserved."""
         state, maintenance = self.state, self.health.maintenance
         if not self.health.sidecar.uses_reports:
             return _NO_RESERVATION
@@ -122,6 +132,15 @@ class _Restart:
         return f"The restart is not reserved: that needs the sidecars of {majority(len(voters))} voters.{why}"
 
     def _reasons(self) -> Iterator[str]:
+        """Yield the reasons against the restart.
+
+        1. A node that the cluster has removed may always restart.
+        2. If the sidecar can't tell, that is the only reason.
+        3. Another member may have to restart first.
+        4. A server that runs must be able to unseal afterwards.
+        5. The restart must not interrupt the transfer of a snapshot.
+        6. The cluster must be able to do without the member, if it is a voter that may be in use.
+        """
         if self.state.was_removed and self.peer == self.state.node.id:
             return
         if cannot_tell := next(self._why_it_cannot_tell(), ""):
@@ -137,7 +156,10 @@ class _Restart:
             yield from self._cluster_needs_it()
 
     def _after_full_disk(self) -> Iterator[str]:
-        """Add to a refusal that a restart may be the repair. That proves nothing about the quorum."""
+        """Yield a hint to add to a refusal: after a full disk, a restart may be what repairs the member.
+
+        The hint does not turn the refusal into a yes, because it proves nothing about the quorum.
+        """
         if (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(
             self.state, self.now
         ) and not self.verdict.writes:
@@ -147,6 +169,7 @@ class _Restart:
             yield about.text(f"But {DISK_WAS_FULL.summary} {DISK_WAS_FULL.step}")
 
     def _why_it_cannot_tell(self) -> Iterator[str]:
+        """Yield the reasons why this sidecar can't judge the restart at present."""
         state, verdict = self.state, self.verdict
         if state.has_just_woken(self.now):
             yield JUST_WOKEN
@@ -161,7 +184,11 @@ class _Restart:
             yield "The leader may be stalled. Ask again in a few seconds."
 
     def _others_come_first(self) -> Iterator[str]:
-        """A member with an override may be stopped at any moment, unless this one has the reservation."""
+        """Yield the other members that must restart before ``peer``.
+
+        A leader that blocks the writes comes first. So does any member with an override, because it may be
+        stopped at any moment, unless ``peer`` has the reservation.
+        """
         if self._first is not None:
             yield f"{self._worded(self._first).summary} Restart it first."
         waiting = self.health.maintenance.waiting(self.state, self.now)
@@ -175,6 +202,7 @@ class _Restart:
                 yield f"{self.state.name_of(other)} has an override {what}."
 
     def _seal(self) -> Iterator[str]:
+        """Yield a reason if auto-unseal fails or can't be checked: a restarted server may stay sealed."""
         problems = (*self.verdict.problems, *self.verdict.pending)
         if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
             yield f"{self._worded(failing).summary} A server that restarts can't unseal."
@@ -185,7 +213,7 @@ class _Restart:
             yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
 
     def _snapshot(self) -> str:
-        """Return why the member may be installing a snapshot, or an empty text."""
+        """Return a reason if ``peer`` may be installing a snapshot, as the rest of a sentence. Else empty."""
         log = self.health.log
         if not self._is_catching_up():
             return ""
@@ -207,7 +235,7 @@ class _Restart:
         return reason is Reason.INSTALLING_SNAPSHOT or (is_returning and reason is Reason.MAIN_LOOP_SILENT)
 
     def _is_unused(self) -> bool:
-        """Return whether it is proven that the quorum does not depend on this voter."""
+        """Return whether ``peer`` is proven to be lost already, so that its restart can't harm the quorum."""
         verdict = self.verdict
         voter, vote = verdict.voters[self.peer], verdict.vote
         # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
@@ -217,9 +245,10 @@ class _Restart:
         return is_lost and is_settled and vote.is_proven_lost(self.peer)
 
     def _may_be_firewalled(self) -> bool:
-        """Return whether it may work behind a firewall, while a leader stays without a known majority.
+        """Return whether ``peer`` looks dead, but may be working behind a firewall.
 
-        It can still have a connection to that leader, or win the next election.
+        The sign is that writes count as blocked, while another member still leads, or did so until just now.
+        ``peer`` can then still have a connection to that leader, or win the next election.
         """
         state, leader = self.state, self.verdict.leader
         looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
@@ -228,6 +257,11 @@ class _Restart:
         return looks_dead and is_led and self.verdict.writes is False
 
     def _cluster_needs_it(self) -> Iterator[str]:
+        """Yield the reasons why the cluster can't do without the voter ``peer``.
+
+        If the restart is a repair, because the voter is lost or is a leader that blocks the writes, fewer
+        reasons apply.
+        """
         verdict, voter = self.verdict, self.verdict.voters[self.peer]
         is_repair = voter.standing is Standing.LOST or self._is_first
         invalid = (each for each in verdict.problems if each.cause in of_failure(Failure.INVALID_CERTIFICATE))
@@ -243,6 +277,7 @@ class _Restart:
             yield from self._forbidding_problem()
 
     def _forbidding_problem(self) -> Iterator[str]:
+        """Yield a problem elsewhere that forbids the restart, or the fact that the write probes fail."""
         for problem in self.verdict.problems:
             is_unverified = problem.phase is Phase.UNVERIFIED
             blocks_writes = (
@@ -255,7 +290,10 @@ class _Restart:
             yield "The write probes fail through most servers. Find the cause first."
 
     def _risk(self, quorum: Quorum, *, keeps_reserve: bool) -> Iterator[str]:
-        """Yield why the other voters can't do without this one."""
+        """Yield the reasons why too few other voters are known to work while ``peer`` restarts.
+
+        With ``keeps_reserve``, a cluster of five or more voters needs one working voter more than its quorum.
+        """
         state = self.state
         doubts = {other: text for other in self._others if (text := self._doubt(other))}
         counting = [other for other in self._others if other not in doubts]
@@ -273,8 +311,13 @@ class _Restart:
             yield from self._missing_proof(counting, needed, quorum.quorum)
 
     def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
+        """Yield a reason if the ``counting`` voters are not proven to be caught up, and to reach each other.
+
+        ``needed`` is the number of them that must be caught up, and ``quorum`` the number that must be
+        connected.
+        """
         state, health, verdict = self.state, self.health, self.verdict
-        # While the writes are blocked, there are no new entries.
+        # While writes are blocked, there are no new entries, so an unknown lag is no reason.
         without_log = [
             voter
             for voter in counting
@@ -294,10 +337,15 @@ class _Restart:
             )
 
     def _are_connected(self, voters: Sequence[str], quorum: int) -> bool:
+        """Return whether the sidecar of one of these voters knows the standing of a quorum of them."""
         return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
 
     def _unchecked_links(self) -> str:
-        """Return what a yes assumes. A follower that keeps up is connected to its leader."""
+        """Return a sentence if a yes assumes, without proof, that the other voters can reach each other.
+
+        Without reports, the sidecar sees only the links of its own node. But if the leader stays, and the
+        other voters keep up with it, their links to the leader are proven.
+        """
         state, others = self.state, self._others
         if any(state.members[other].evidence.portless for other in others):
             return self._unprobed_links()
@@ -315,14 +363,21 @@ class _Restart:
         return f"Reports are turned off, so this assumes that {state.names_of(others)} can reach each other."
 
     def _unprobed_links(self) -> str:
-        """Return what a yes assumes without ports. Only the leader's heartbeats show that a link works."""
+        """Return a sentence if a yes assumes working links between voters whose Raft addresses have no port.
+
+        Only the leader's heartbeats show that such a link works. So the restart of the leader relies on links
+        that nothing has tested.
+        """
         if self.peer != self.verdict.leader:
             return ""
         others = self.state.names_of(self._others)
         return f"The Raft addresses have no port, so this assumes that {others} can reach each other."
 
     def _doubt(self, other: str) -> str:
-        """Return why another voter can't replace this one now, or an empty text."""
+        """Return why the cluster can't rely on the voter ``other`` during the restart. Empty if it can.
+
+        The text completes a sentence that begins with that voter's name.
+        """
         voters, member = self.verdict.voters, self.state.members[other]
         evidence = member.evidence
         if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
