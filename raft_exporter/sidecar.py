@@ -1,4 +1,9 @@
-"""The sidecar: creates all parts, starts and stops them, and runs the failure detector."""
+"""The sidecar process: creates all parts, connects them, and starts and stops them.
+
+The sources pass their evidence to the cluster state. A loop runs the failure detector on that state, and then
+the health checks. The HTTP server, the direct alerts and the database read the results. ``cli/run.py``
+creates the one :class:`Sidecar` of a process.
+"""
 
 from __future__ import annotations
 
@@ -81,9 +86,10 @@ _HTTP: Final = "http"
 _FOREIGN: Final = "the stored state belongs to another node"
 
 _PATIENCE: Final = 10.0
-"""Seconds after which the sidecar is ready without evidence: its node can be down."""
+"""Seconds after which the sidecar reports itself as ready even without evidence: its node can be down."""
 
 _TEST_ALERT_SECONDS: Final = 600.0
+"""Seconds after which the test alert ends by itself."""
 _DRAIN: Final = 0.8
 """Seconds to wait for the answers to open probes when the sidecar stops."""
 
@@ -108,6 +114,7 @@ class Sidecar:
         self._wall = time.time
         self._clock = ObservedClock(self._real(), limit=thresholds.unit)
         self._lag = 0.0
+        """The seconds by which the last run of the failure detector was late."""
         self.state = ClusterState(thresholds, _static_members(config), now=self._now())
         self.health = HealthChecks()
         self._writes = WriteHistory()
@@ -115,6 +122,7 @@ class Sidecar:
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
         self._stored_node: str | None = None
+        """The id of the node whose state was in the database, until this node has reported its own id."""
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
@@ -255,6 +263,7 @@ class Sidecar:
         return self._clock.read(self._real())
 
     def _take(self, evidence: Evidence) -> None:
+        """Pass one piece of evidence from a source to the cluster state."""
         if isinstance(evidence, NodeIdentity) and evidence.id:
             self._check_stored_node(evidence.id)
         self._notice_pause()
@@ -265,7 +274,10 @@ class Sidecar:
         return restart_advice(self.state, self.health, peer, self._now())
 
     def _notice_pause(self) -> None:
-        """After a pause of this sidecar, reset what depends on evidence from before it."""
+        """If this process was paused, tell the cluster state and the write probe that they missed time.
+
+        The silence of the members during the pause must not count against them.
+        """
         real = self._real()
         if self._clock.was_paused(real):
             self._add(SidecarPaused(), self._clock.tick(real))
@@ -277,6 +289,7 @@ class Sidecar:
         self.state.take(evidence, now)
 
     def _tick(self) -> None:
+        """Run one cycle. After an error, the health checks report that they can't tell."""
         try:
             self._detect()
         except Exception as error:
@@ -284,6 +297,7 @@ class Sidecar:
             raise
 
     def _detect(self) -> None:
+        """Run the failure detector, and the health checks if due. Record events, and update the sources."""
         self._notice_pause()
         now = self._clock.tick(self._real())
         # After the tick, because a smaller limit before it would turn the clock back.
@@ -311,6 +325,7 @@ class Sidecar:
         )
 
     def _check_health(self, now: float) -> None:
+        """Update the health checks, log their new internal errors, and record the writes and the events."""
         failed = self.health.errors.keys()
         began, ended = self.health.update(self.state, now, self._status())
         for check in sorted(self.health.errors.keys() - failed):
@@ -363,6 +378,7 @@ class Sidecar:
         }
 
     def _status(self) -> SidecarStatus:
+        """Return what this sidecar knows about itself and its host, as input for the health checks."""
         return SidecarStatus(
             reload_failed=not self._reloader.reloads.successful,
             store_errors=self._store.errors,
@@ -398,7 +414,11 @@ class Sidecar:
         )
 
     def _restore(self, stored: Stored) -> None:
-        """Restore the stored state. It is not evidence: members keep their state until there is some."""
+        """Restore what the database had at the start, unless it belongs to another node.
+
+        The stored state is not evidence. The members only keep their stored states until real evidence
+        arrives.
+        """
         self._events.log.restore(stored.events)
         self._writes.restore(stored.writes, stored.measured_writes)
         stored_node = stored.memory.node if stored.memory is not None else None
@@ -418,9 +438,10 @@ class Sidecar:
         event(_log, logging.INFO, "stored state", used=used, age=f"{age:.0f}s", node=stored.memory.node)
 
     def _to_store(self) -> Stored:
-        """Return the state to save. Without members, the stored ones are kept."""
+        """Return the state to save. While no members are known, the database keeps those that it has."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        # Without the secret, any program at a member's address could have sent a roster.
+        # A roster that was taken from the reports is stored only if the sidecars share a secret. Without one,
+        # any program at a member's address could have sent it.
         is_trusted = not self.state.roster.is_adopted or self._config.reports.token_file is not None
         return Stored(
             memory,
@@ -432,7 +453,10 @@ class Sidecar:
         )
 
     def _check_stored_node(self, node: str) -> None:
-        """Remove the stored overrides and roster if they are another node's. The state removes members."""
+        """Forget the restored overrides and roster if the database was not written for the node ``node``.
+
+        The cluster state drops the restored members by itself.
+        """
         stored, self._stored_node = self._stored_node, None
         if stored is not None and stored != node:
             event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
@@ -483,13 +507,14 @@ class Sidecar:
         return WebServer(make_app(parts, self._access), self._rejected, self._more_connections)
 
     def _more_connections(self) -> int:
-        """Each other sidecar can keep a connection open."""
+        """Return how many extra HTTP connections a large cluster needs: each sidecar can keep one open."""
         return len(self.state.members) if self.state.is_large else 0
 
     def _report(self) -> bytes | None:
         return self._others.report(self.health.report(self.state, self._now()), self.overrides.entries())
 
     def _unnamed_node(self) -> UnnamedNode:
+        """Return what other sidecars get in place of a report, while the id of this node is unknown."""
         now = self._now()
         opinion = self.state.recent_opinion(now)
         return UnnamedNode(
@@ -507,7 +532,7 @@ class Sidecar:
         self.state.inputs.rejected[_HTTP, reason] += 1
 
     async def _apply(self, config: Config) -> None:
-        """Apply the reloadable keys of ``config``. If a file can't be used, nothing has changed."""
+        """Apply the reloadable keys of ``config``. If a file can't be used, raise and change nothing."""
         trust = await asyncio.to_thread(ReportTrust.of, config.reports, self._others.trust)
         await asyncio.to_thread(check_tls, config)
         await asyncio.to_thread(self._probing.check_tls)

@@ -56,7 +56,7 @@ class WritePeriods(Struct, frozen=True):
 
     periods: tuple[WritePeriod, ...]
     measured: tuple[WritePeriod, ...] = ()
-    """The same as the observer of a Go service has shown it, exact to about a second."""
+    """The periods that the observer of a Go service, or the write probes, have measured more exactly."""
 
 
 class Uptime(Struct, frozen=True):
@@ -77,7 +77,10 @@ class ActiveOverride(Struct, frozen=True):
     expires_in_seconds: float
     node: str
     until_online: bool | None = None
-    """It is a maintenance, which also ends when the member is back. Older sidecars do not report this."""
+    """Whether the override is a maintenance, which also ends when the member is back.
+
+    Null if the sidecar is too old to report this.
+    """
 
     @classmethod
     def of(cls, override: Override, wall: float) -> ActiveOverride:
@@ -100,7 +103,7 @@ class ActiveOverrides(Struct, frozen=True, omit_defaults=True):
 
     overrides: tuple[ActiveOverride, ...]
     elsewhere: tuple[ActiveOverride, ...] = ()
-    """The overrides that only the sidecar of their ``node`` has. They mute their members here, too."""
+    """The overrides that only another sidecar has, which ``node`` names. They mute their members here too."""
 
 
 class OverrideSet(Struct, frozen=True, omit_defaults=True):
@@ -109,7 +112,7 @@ class OverrideSet(Struct, frozen=True, omit_defaults=True):
     override: ActiveOverride
     stored: bool
     store_error: str = ""
-    """Why the database can't be written. Empty if it is stored, or if the sidecar has no database."""
+    """Why the database can't be written. Empty if the override is stored, or if there is no database."""
 
 
 class OverrideCleared(Struct, frozen=True, omit_defaults=True):
@@ -134,9 +137,9 @@ class TroubledServer(Struct, frozen=True):
 
     host: str
     command: str = ""
-    """How its command line begins. Empty if the program is unknown."""
+    """How the server's command line begins. Empty if the program is unknown."""
     container: str = ""
-    """Its usual container in a pod."""
+    """The usual name of the server's container in a pod."""
 
 
 class Checkup(Struct, frozen=True, omit_defaults=True):
@@ -145,6 +148,6 @@ class Checkup(Struct, frozen=True, omit_defaults=True):
     checks: tuple[Check, ...]
     troubled: TroubledServer | None = None
     network: str = ""
-    """One sentence if members answer far more slowly than usual."""
+    """A warning in one sentence if members answer far more slowly than usual. Otherwise, it is empty."""
     server: TroubledServer | None = None
-    """The same as ``troubled``, even while the server works."""
+    """Where to find the server's log, even while the server works. Missing if it is on another host."""

@@ -1,4 +1,4 @@
-"""The recent changes and problems in an event log, for ``doctor``."""
+"""Picks the recent changes and the past problems from an event log, for ``doctor``."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ from raft_exporter.views.timeline import changes, timeline
 
 HOUR: Final = 3600.0
 NOW: Final = inf
-"""The time of a state whose beginning is unknown."""
+"""The time of a change whose beginning is unknown. It sorts after all real times."""
 
 
 class Change(NamedTuple):
-    """A fact and its Unix time."""
+    """Something that happened in the cluster or on the host, with its Unix time."""
 
     at: float
     text: str
     is_fault: bool = False
-    """No routine work causes it."""
+    """Whether the change is a fault, such as a full disk, which routine work does not cause."""
 
 
 def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
@@ -38,7 +38,10 @@ def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
 
 
 def latest(found: Iterable[Change], limit: int) -> list[Change]:
-    """Return the last time of each change, with its count. Of too many, the faults and the newest stay."""
+    """Return at most ``limit`` changes. A repeated change appears once, with its last time and its count.
+
+    If there are too many, the faults stay first, and then the newest changes.
+    """
     ordered = sorted(found)
     counts = Counter(each.text for each in ordered)
     last = {each.text: each for each in ordered}.values()
@@ -49,7 +52,10 @@ def latest(found: Iterable[Change], limit: int) -> list[Change]:
 
 
 def past_problems(events: Sequence[Event], now: float) -> list[Event]:
-    """Return the ends of the last hour's outages and alerts, the worst first, in the past tense."""
+    """Return the events that ended an outage or an alert in the last hour, the most important first.
+
+    Each problem appears once, and its text says in the past tense what was wrong.
+    """
     ends = {
         (event.check, event.peer or ""): event
         for event in events

@@ -56,13 +56,13 @@ class NodeView(Struct, frozen=True):
     commit_index: int | None
     applied_index: int | None
     has_leader: bool | None = None
-    """Whether the node has a leader. Its id can be unknown. Null if no source can tell."""
+    """Whether the node has a leader, even if the leader's id is unknown. Null if no source can tell."""
     system: str | None = None
     """The system, such as ``consul``, if the sidecar uses its API."""
     removed: bool = False
-    """The cluster goes on without this node, so the members of this sidecar are out of date."""
+    """Whether the cluster has removed this node. The members that this sidecar shows are then outdated."""
     server_dir: str | None = None
-    """The directory with the folder ``raft`` of the node, if it is known."""
+    """The directory that contains the node's folder ``raft``, if it is known."""
     protocol_version: int | None = None
     auto_unseal: bool | None = None
     """Whether the server unseals itself when it starts. Null if that is unknown, or if it has no seal."""
@@ -85,7 +85,7 @@ class QuorumView(Struct, frozen=True):
     configuration_index: int | None
     voters_unknown: int | None = None
     lost: bool = False
-    """There is no majority, whatever the state of the unknown voters is."""
+    """Whether the majority is lost, even if all voters in an unknown state work."""
     expected_voters: int | None = None
     """How many voters the cluster should have. Null if that is unknown."""
 
@@ -151,27 +151,30 @@ class MemberView(Struct, frozen=True):
     name: str = ""
     removed: bool = False
     if_it_fails: str = ""
-    """What happens if it fails now. Empty if it has failed, or if that is unknown."""
+    """A sentence about what happens to writes if this member fails now.
+
+    Empty if the member has already failed, or if the effect is unknown.
+    """
     standing: Standing | None = None
-    """Whether it counts for the failure tolerance. Null for a non-voter."""
+    """Whether the member counts for the failure tolerance. Null for a non-voter."""
     cause: str = ""
-    """Why it does not count. The text follows its name."""
+    """Why the voter does not count for the failure tolerance, in words that can follow its name."""
     sealed: bool = False
-    """It runs, but waits to be unsealed."""
+    """Whether the server runs, but waits to be unsealed."""
     abandoned: bool = False
-    """The cluster was recovered without it, so it must never run with its old data."""
+    """Whether the cluster was recovered without this member. It must then never run with its old data."""
     raft_id: str = ""
-    """Its id in the Raft configuration, if ``id`` is only its address, and its Raft port names the id."""
+    """The member's real server id, if ``id`` is only its address, and its Raft port has named the id."""
     process_runs: bool | None = None
-    """Whether its process runs, as the sidecar on its host sees it. Null if that sidecar does not say."""
+    """Whether the member's process runs, according to the sidecar on its host. Null if that is unknown."""
     server_version: str = ""
-    """The version of its server, as its sidecar reports it. Empty if it is unknown."""
+    """The version of the member's server, as its sidecar reports it. Empty if it is unknown."""
     muted_by: OverrideView | None = None
     """An override that only another sidecar has. It mutes the member here, too."""
     needed_for_quorum: bool = False
-    """It works, and its failure would lose the quorum."""
+    """Whether the member works, and the cluster would lose its quorum without it."""
     away_seconds: float | None = None
-    """The time since the last contact, if it is offline, or this node is isolated from it."""
+    """The time since the last contact, if the member is offline or this node is isolated. Else null."""
 
 
 class SightView(Struct, frozen=True):
@@ -219,21 +222,24 @@ class CheckView(Struct, frozen=True):
     effect: str = ""
     ends_in_seconds: float = 0.0
     part_of: str = ""
-    """The check that notifies in its place, because this one is a consequence or a milder form."""
+    """The check that notifies in place of this one, because this one is its consequence or milder form."""
     incident: str = ""
-    """The same for all current problems of one incident. Empty for a solved problem."""
+    """A key that all current problems of one incident share. Empty for a solved problem."""
     title: str = ""
-    """The title of its notification: the effect, the members and the cause. Empty for a solved problem."""
+    """The title of the notification: the effect, the members and the cause. Empty for a solved problem."""
     text: str = ""
-    """What its notification says between title and first step. Empty for a solved problem."""
+    """The notification's text between the title and the first step. Empty for a solved problem."""
     unverified: bool = False
-    """No sidecar can tell whether it has ended, so it still notifies."""
+    """Whether no sidecar can tell if the problem has ended. Its alert then keeps firing."""
     notifies_in_seconds: float = 0.0
-    """The rest of ``cluster.restart_time``. It notifies only if its members are not back by then."""
+    """What is left of ``cluster.restart_time``. The problem notifies if its members are not back by then."""
     alerted_seconds: float | None = None
-    """The time since it began to alert. Null if it has not."""
+    """The time since the problem began to alert. Null if it has not."""
     fold: str = ""
-    """Empty if it stands for its incident. Else ``related``, or ``repeated`` if it adds nothing."""
+    """How a list shows the problem. Empty if it is the one that stands for its incident.
+
+    Otherwise, ``related`` if it adds information to that problem, or ``repeated`` if it adds nothing.
+    """
 
 
 class BlindSpot(Struct, frozen=True):
@@ -269,18 +275,21 @@ class HealthView(Struct, frozen=True):
     leader: str | None = None
     """The id of the leader of the cluster, even if the node of this sidecar does not know it."""
     has_leader: bool | None = None
-    """Whether the cluster has a leader. Its id can be unknown. Null if the sidecars can't tell."""
+    """Whether the cluster has a leader, even if its id is unknown. Null if the sidecars can't tell."""
     alone: bool = False
-    """It looks as if no majority works, but too few other sidecars report to confirm it."""
+    """Whether this sidecar finds no working majority, but too few other sidecars report to confirm that."""
     headline: str = ""
-    """The status, but ``confirming`` or ``muted`` in place of an ``ok`` that has such a problem."""
+    """``status``, except that ``ok`` becomes ``confirming`` or ``muted`` if there is such a problem."""
     effect: str = ""
-    """healthy, needs_attention, restarting, at_risk, writes_blocked or unknown."""
+    """The effect: healthy, needs_attention, restarting, at_risk, writes_blocked or unknown."""
     suspected: CheckView | None = None
-    """The outage that a sidecar suspects while it is ``alone``. Lists show it first, in place of ``unknown``
-    and of the isolations. It changes neither ``status`` nor ``effect``."""
+    """The outage that this sidecar suspects while it is ``alone``. Null if it suspects none.
+
+    Lists show it first, in place of the text ``unknown`` and of ``node_isolated``. It changes neither
+    ``status`` nor ``effect``.
+    """
     failed_writes: FailedWrites | None = None
-    """What the write probes prove, while they fail through most servers, or at a sidecar that is alone."""
+    """Since when the write probes fail through most servers, or through a lone sidecar's own server."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -304,7 +313,7 @@ class ClusterView(Struct, frozen=True):
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
-        """The leader, and whether there is one. Without a verdict about it, this is what the node reports."""
+        """The leader's id, and whether there is a leader: by the verdict, or else as the node reports it."""
         source = self.node if self.health.has_leader is None and not self.health.alone else self.health
         return source.leader, source.has_leader
 
@@ -353,6 +362,7 @@ def cluster_view(
 
 
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
+    """Return the view of a member with what the verdict adds: its role, its standing, and its importance."""
     voter, role = verdict.voters.get(member.id), member.role
     if not member.own and verdict.leader is not None:
         is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
@@ -399,7 +409,9 @@ def _health_view(
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
             notifies_in_seconds=problem.waits_for,
-            alerted_seconds=alerted and min(alerted, since),  # after a relapse, the alert is older
+            # A problem that returns while its alert still fires is younger than that alert. Never report more
+            # than the problem's age.
+            alerted_seconds=alerted and min(alerted, since),
             fold=folds.get(problem.key, ""),
         )
 
@@ -450,7 +462,10 @@ def _health_view(
 
 
 def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem:
-    """Add when each member was lost, in their order. Hosts that fail one by one rule out a single cut."""
+    """Return a problem whose text begins with the last contact with each member, the oldest first.
+
+    If the hosts were lost one after the other, a single network cut can't be the cause.
+    """
     members = (state.members[peer] for peer in problem.members if peer in state.members)
     ages = [(member.contact_age(now) or 0.0, state.name_of(member.server.id)) for member in members]
     lost = ", ".join(f"{name} {duration(ago)} ago" for ago, name in sorted(ages, reverse=True) if ago)
@@ -458,7 +473,10 @@ def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem
 
 
 def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> str:
-    """Return how to add what the sidecar can't see, with the sources that its node has."""
+    """Return the advice on how to meet a need. ``advice`` has the texts that are specific to this set-up.
+
+    Without such a text, the advice depends on whether the sidecar uses the node's API.
+    """
     usual = need.setting if "node" in state.inputs.up else need.without_api or need.setting
     return advice.get(need.name, usual)
 

@@ -1,4 +1,8 @@
-"""The diagnostics of a running sidecar, which ``raft-exporter doctor`` shows."""
+"""Checks the set-up of a running sidecar: its sources, its connections to the members, and its database.
+
+The sidecar runs these checks for ``/api/v1/checkup``, and ``raft-exporter doctor`` prints each one as a line
+with a hint. They are not health checks, and raise no alert.
+"""
 
 from __future__ import annotations
 
@@ -45,7 +49,7 @@ _MAX_LAG = 0.5
 """Seconds by which the event loop can be late without a warning."""
 _PROBE_SIGNS = {sign: row.at_raft_port for sign, row in MEANINGS.items() if row.at_raft_port}
 _MAX_PROBE_AGE = 5.0
-"""Seconds."""
+"""Seconds for which the last answer of a Raft port still counts as proof that the port works."""
 
 
 class DiagnosticsInput(Struct, frozen=True):
@@ -61,7 +65,7 @@ class DiagnosticsInput(Struct, frozen=True):
     """The configured sources."""
     probes: bool
     sidecars: Mapping[str, bool]
-    """The members whose sidecar has a known address, and whether this sidecar uses its reports."""
+    """The members whose sidecar has a known address, each with whether this sidecar fetches its reports."""
     clocks: Mapping[str, float]
     """By how many seconds the clock of each member's sidecar is ahead."""
     silent_sidecars: Mapping[str, str]
@@ -75,9 +79,9 @@ class DiagnosticsInput(Struct, frozen=True):
     backing_off: str = ""
     """Why the sidecar sends fewer requests to the node than usual."""
     readings: Mapping[str, str] = {}
-    """What each field of a description has read."""
+    """For a program with a described status endpoint: the value that was read for each field."""
     advice: Mapping[str, str] = {}
-    """How to meet a need on this system, by its name, if that is not the usual way."""
+    """The advice on how to meet a need on this system, by the need's name, if it is not the usual one."""
     certificate_files: Sequence[CertificateFile] = ()
     unreadable_files: Mapping[str, str] = {}
     """The path and the error of each configured file that the sidecar can't open, by its key."""
@@ -92,7 +96,7 @@ class DiagnosticsInput(Struct, frozen=True):
     foreign_telemetry: Sequence[str] = ()
     """The other systems that send their telemetry to this sidecar."""
     write_probe: WriteProbe | None = None
-    """None if it is off."""
+    """The write probe of this sidecar. None if it is off."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -115,7 +119,11 @@ _UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
 def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checkup:
-    """Run all checks at the observed time ``now``. The consequences of a failed check give no advice."""
+    """Run all checks at the observed time ``now``.
+
+    If the API fails, the checks that depend on it give no advice of their own, so that one fault has one
+    hint.
+    """
     api = list(_api(state, around))
     api_fails = any(check.ok is False for check in api)
     return Checkup(
@@ -141,7 +149,11 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
 
 
 def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> bool:
-    """Return whether the server is down, takes no part, has a problem, or can explain a page."""
+    """Return whether the log of this server can help, so that ``doctor`` should show it.
+
+    It can if the server is not online, has no leader, or fails requests. It also can if there is a critical
+    problem, a problem of this member, or a problem of a follower while this node leads.
+    """
     own = state.own
     if own is None or own.detected.state is not State.ONLINE or leadership(state, now).exists is False:
         return True
@@ -240,7 +252,11 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
 
 
 def _had_observer(state: ClusterState) -> bool:
-    """Return whether a status has come from the observer. With several Raft groups, it has no heartbeats."""
+    """Return whether the node's last status came from an observer, even if that is gone now.
+
+    Usually, such a status has the flag ``heartbeats``. With several Raft groups it has not, so it also counts
+    if the observer is down, and no API is in use.
+    """
     status, up = state.node.status, state.inputs.up
     return status is not None and (status.heartbeats or (up.get("observer") is False and "node" not in up))
 
@@ -295,6 +311,7 @@ def _rejected(state: ClusterState, source: str) -> str:
 
 
 def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
+    """Yield the checks of each member: its Raft port, its sidecar, its list of members, and its clock."""
     if reaches_only_api(state, now, is_remote=around.server is None):
         yield Check("Raft ports", False, ONLY_API, MOVE_SIDECAR)
         return
@@ -342,7 +359,10 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
 
 
 def _different_settings(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
-    """They do not fail, because settings differ while a change is rolled out."""
+    """Yield a note for each sidecar whose restart time or expected voters differ from those here.
+
+    These checks do not fail, because settings differ while a change is rolled out.
+    """
     voters = state.roster.configured or 0
     for peer, received in sorted(state.reports.credible(state.thresholds, now).items()):
         name, other = state.name_of(peer), received.assessment
@@ -399,7 +419,10 @@ def _raft_port(
 
 
 def _lost_address(port: Check, own: Member) -> Check:
-    """The host of the sidecar's own node is up."""
+    """Return the check of this node's own Raft port if it gives no answer, with a hint that fits.
+
+    The usual hint is to check the host. But this host is up, so it has probably lost its address.
+    """
     hint = (
         f"check that this host still has the address {host_of(own.server.address)}: "
         "if not, restore it, or see RaftAddressChanged in the runbook"
@@ -408,6 +431,7 @@ def _lost_address(port: Check, own: Member) -> Check:
 
 
 def _without_port(name: str, member: Member) -> Check:
+    """Return the check of a member whose Raft address has no port, and so can't be probed."""
     text, detected = f"the address {member.server.address} has no port", member.detected
     if detected.state in {State.OFFLINE, State.STALLED}:
         hint = "check that the service runs, and read its log"
@@ -416,6 +440,7 @@ def _without_port(name: str, member: Member) -> Check:
 
 
 def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds: Thresholds) -> Check:
+    """Return the failed check of a Raft port, with the most likely reason."""
     known = member.evidence
     if member.other_id:
         hint = "correct the id of the member in the configuration of this sidecar"
@@ -445,7 +470,10 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
 def _missing_sources(
     state: ClusterState, around: DiagnosticsInput, now: float, *, api_fails: bool
 ) -> Iterator[Check]:
-    """Yield a check for each missing setting. Unsupported needs share one, and so do those of the API."""
+    """Yield a note for each kind of evidence that the sidecar lacks, with the setting that adds it.
+
+    The needs that this system can't meet share one note. So do the needs that only wait for a working API.
+    """
     waiting: list[str] = []
     unsupported: list[str] = []
     for need, checks in around.missing_sources.items():

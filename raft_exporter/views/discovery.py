@@ -48,10 +48,10 @@ def target_groups(state: ClusterState, urls: Mapping[str, str]) -> tuple[TargetG
 def with_own_address(
     groups: Sequence[TargetGroup], own: str | None, config: Config, asked_at: str
 ) -> Sequence[TargetGroup]:
-    """Return the groups with a working address for the sidecar of the member ``own``.
+    """Return the groups, with a corrected address for the sidecar of the member ``own``.
 
-    This is the base URL of the request, ``asked_at``, if the configuration does not have the address: the
-    sidecar listens on another port than the one of the default ``reports.url``.
+    If this sidecar listens on a port other than the one in the default ``reports.url``, its address in
+    ``groups`` does not work. ``asked_at``, the base URL that the request has used, then replaces it.
     """
     if _has_own_address(own, config) or not _is_sidecar_url(asked_at):
         return groups
@@ -78,7 +78,10 @@ def own_url(groups: Sequence[TargetGroup], own: str | None, config: Config, serv
 
 
 def better_url(state: ClusterState, groups: Callable[[], Sequence[TargetGroup] | None], now: float) -> str:
-    """If this node is down, return the base URL of a sidecar whose node works. This host may reboot next."""
+    """Return the base URL of a sidecar whose node works, if this node is down. Otherwise, an empty text.
+
+    Notifications link to that sidecar, because this host may be rebooted next.
+    """
     if state.own is None or not state.own.detected.down:
         return ""
     for group in groups() or ():
@@ -89,6 +92,7 @@ def better_url(state: ClusterState, groups: Callable[[], Sequence[TargetGroup] |
 
 
 def _has_own_address(own: str | None, config: Config) -> bool:
+    """Return whether the address that the configuration gives for this sidecar can be trusted."""
     reports, listen = config.reports, config.web.listen
     return (
         listen is None

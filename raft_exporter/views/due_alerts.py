@@ -1,8 +1,8 @@
-"""Which problems of a report were due to notify a person.
+"""Works out which problems in an incident report should have notified a person, and when.
 
-The event log says when each problem began to alert. But Alertmanager inhibits many of these alerts, and
-waits before it sends a ticket. This module applies the shipped routes, because the sidecars can't know what
-was really delivered.
+The event log says when each problem began to alert. But Alertmanager inhibits many of these alerts, and waits
+before it sends a ticket. The sidecars can't know what was really delivered, so this module applies the
+inhibit rules and waits of the example configuration.
 """
 
 from __future__ import annotations
@@ -22,11 +22,17 @@ from raft_exporter.health.verdict.write_history import Span, union, without
 from raft_exporter.views.periods import Period, overlapping, pause_at
 
 _SAME_SCRAPE: Final = 5.0
-"""Seconds by which an alert can precede the one that inhibits it, and still reach Alertmanager with it."""
+"""Seconds by which an alert can precede its inhibiting alert, and still be inhibited from the start.
+
+Both then reach Alertmanager together.
+"""
 
 
 class DueAlert(NamedTuple):
-    """An alert that was due to notify ``at`` a Unix time. It stands for these ``problems``."""
+    """An alert that should have notified at the Unix time ``at``, and whose problem lasted until ``end``.
+
+    ``problems`` has several periods if the problem returned while the alert was still firing.
+    """
 
     check: HealthCheck
     at: float
@@ -35,12 +41,12 @@ class DueAlert(NamedTuple):
 
     @property
     def key(self) -> Key:
-        """What identifies it in the table of inhibitions."""
+        """The check and the member of the alert, for a look-up in the table of inhibitions."""
         return self.check.name, "" if self.check is QUORUM_LOST else self.problems[0].raised.peer or ""
 
     @property
     def pages(self) -> bool:
-        """Whether it is a page, and no ticket."""
+        """Whether the alert is a page, and not a ticket."""
         return self.check.severity is Severity.CRITICAL
 
 
@@ -64,7 +70,11 @@ def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float)
 
 
 def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueAlert]:
-    """If a node is isolated while no sidecar sees a leader, Prometheus pages with RaftQuorumLost."""
+    """Yield an alert for each problem that has alerted, before any inhibition.
+
+    The isolation of a node counts as RaftQuorumLost if no sidecar saw a leader, because Prometheus then pages
+    with that alert.
+    """
     for period in problems:
         check = BY_NAME.get(period.raised.check or "")
         if check is None or period.alerted is None:
@@ -75,7 +85,7 @@ def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueA
 
 
 def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
-    """Join the alerts of a problem that returns while Prometheus still gets it. They notify once."""
+    """Return the alerts by key. A problem that returns while its alert is still held stays one alert."""
     found: dict[Key, list[DueAlert]] = defaultdict(list)
     for alert in sorted(alerts, key=attrgetter("at")):
         same = found[alert.key]

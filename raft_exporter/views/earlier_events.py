@@ -1,4 +1,7 @@
-"""Sidecars before version 0.4.0 keep no history of the writes. Their events show some blocked times."""
+"""Estimates from the event logs when writes were blocked, for sidecars before version 0.4.0.
+
+Those sidecars keep no history of the writes, so the incident report has only their events.
+"""
 
 from __future__ import annotations
 
@@ -15,9 +18,10 @@ _ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar
 
 
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
-    """Return when the cluster accepted no writes. ``events`` and ``periods`` have those of each sidecar.
+    """Return when the cluster accepted no writes. ``events`` and ``periods`` are keyed by sidecar.
 
-    One event with ``blocks_writes`` is enough. Elections and older events count if most sidecars have them.
+    One sidecar is enough if its event has ``blocks_writes``, or if only one sidecar can detect the problem.
+    Elections and other outages count for the time in which most sidecars have them.
     """
     certain, changes = [], []
     for reporter, own in events.items():

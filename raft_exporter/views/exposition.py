@@ -50,6 +50,7 @@ _WHILE_ACTIVE_IF_SMALL: Final = _WHILE_ACTIVE | {
     metrics.PEER_OVERRIDE.name,
     metrics.PEER_OVERRIDE_EXPIRY.name,
 }
+"""The metrics whose series exist only while there is something to report, in the small set of series."""
 
 
 class Exposition:
@@ -112,7 +113,8 @@ class Exposition:
 
         with INTERNAL_ERRORS.caught("metrics"):
             return rendered(self.collect(small=small, url=url))
-        # A part of the cluster's metrics would look like the end of its problems.
+        # After an error, export none of the cluster's metrics. A partial set would look like the end of its
+        # problems.
         return rendered([_internal_errors(url)])
 
     def collect(self, *, small: bool = False, url: str = "") -> Iterator[Family]:
@@ -137,7 +139,7 @@ class Exposition:
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
-        """Add the zeros of the series that ended, unless their member is gone."""
+        """Return the samples, plus a 0 for each series that has ended lately, unless its member is gone."""
         ended, peer = self._ended[metric.name], metric.labels.index("peer")
         known = {"", self._state.node.id, *self._state.members}
         ended.keep(lambda labels: labels[peer] in known)

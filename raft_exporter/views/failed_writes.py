@@ -1,4 +1,7 @@
-"""What failing write probes prove. Each view shows it before the problems, which can only name a cause."""
+"""Says since when the write probes fail.
+
+That is a measurement, so each view shows it before the problems, which can only name a cause.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,10 @@ class FailedWrites(Struct, frozen=True):
 
 
 def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -> FailedWrites | None:
-    """Return None unless the probes fail through most servers, or through the server of a lone sidecar."""
+    """Return since when the write probes fail, and through which servers. None if they prove no failure.
+
+    They must fail through most servers, or through this server while its sidecar is alone.
+    """
     own = health.sidecar.write_probe
     if verdict.probes.failing_since is not None:
         through, since = "most servers", verdict.probes.failing_since

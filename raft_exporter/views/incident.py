@@ -1,4 +1,9 @@
-"""The report of an incident, from the event logs of all sidecars, as Markdown."""
+"""Writes the incident report as Markdown, from the event logs and write histories of all sidecars.
+
+``raft-exporter report`` collects the input. ``timeline``, ``periods``, ``due_alerts`` and ``outages`` analyze
+it, and this module puts their results into words. In all of them, a "pause" is a time in which writes were
+blocked, or in which no sidecar saw a working leader.
+"""
 
 from __future__ import annotations
 
@@ -48,13 +53,13 @@ _SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
 _NO_MAJORITY: Final = {NODE_ISOLATED.name, *(check.name for check in CHECKS if check.means_no_majority)}
 
 _LONGEST: Final = 3
-"""The number of outages with which a report begins."""
+"""How many of the longest outages the section "Impact" describes. It sums up the others in one line."""
 _NOT_DUE: Final = (
     "The sidecars recorded no alert for these, or it ended early, or another alert inhibited it."
 )
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
-"""What Markdown does not show as text. An underscore inside a word is text."""
+"""The characters that Markdown would treat as markup. An underscore inside a word is not markup."""
 
 
 def report(
@@ -69,8 +74,9 @@ def report(
 ) -> str:
     """Return the report as Markdown: what happened between two Unix times, and what is wrong at the end.
 
-    ``events``, ``writes`` and ``measured`` have those of each sidecar, and ``health`` what it reported at
-    the end. Times are local.
+    ``events`` is the event log of each sidecar, by the name of its member. ``writes`` and ``measured`` are
+    the write periods of all sidecars, and ``health`` is what each one reported at the end. With
+    ``all_events``, the timeline lists every event. The report shows local times.
     """
     moments = timeline(events, since)
     if not (moments or writes):
@@ -127,7 +133,10 @@ def report(
 def _between_leaders(
     writes: Sequence[WritePeriod], events: Mapping[str, Sequence[Event]]
 ) -> list[WritePeriod]:
-    """Interrupt the blocked periods around each new leader. Even one that fails at once can accept writes."""
+    """Return the write periods, with a short gap cut out of the blocked ones around each election.
+
+    Even a leader that fails at once can accept some writes, so that moment is not known to be blocked.
+    """
     elected = (event.at for own in events.values() for event in own if event.leads)
     led = union((at - SAMPLE_INTERVAL, at + SAMPLE_INTERVAL) for at in elected)
     failing = union((period.start, period.end) for period in writes if not period.work)
@@ -136,13 +145,17 @@ def _between_leaders(
 
 
 def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
-    """Count the unknown times as blocked in which that is ``proven``."""
+    """Return the impact, with the unknown times that lie within the ``proven`` outages counted as blocked."""
     unknown = without(found.unknown, proven)
     return Impact(union([*found.blocked, *without(found.unknown, unknown)]), unknown)
 
 
 def _dated(period: Period, pauses: Sequence[Span]) -> Period:
-    """Correct the times of an outage. No other sidecar saw a leader then, so even a suspicion has alerted."""
+    """Return the period of a problem about a missing majority, corrected by what all sidecars saw.
+
+    This applies if the problem was raised during a pause. No sidecar saw a leader then, so even a mere
+    suspicion has alerted. The problem also can't have begun much earlier than its pause.
+    """
     pause = pause_at(pauses, period.raised.at)
     if pause is None or period.raised.check not in _NO_MAJORITY:
         return period
@@ -195,7 +208,7 @@ def _interruptions(found: Impact, until: float) -> list[str]:
 
 
 def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
-    """Yield a row for the problems that overlap in time, if they affect the writes or a member."""
+    """Yield one table row for each group of serious problems that overlap in time."""
     serious = deque(
         sorted((period for period in periods if period.raised.check in _SERIOUS), key=attrgetter("began"))
     )
@@ -207,7 +220,7 @@ def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
 
 
 def _cause(problems: Sequence[Period]) -> str:
-    """Return the first of these problems, and the worst one if it came later."""
+    """Return the summary of the worst of these problems, after that of the first if it was much earlier."""
     events = [period.raised for period in problems]
     # A sidecar that is cut off suspects a lost quorum. A confirmed problem explains more.
     confirmed = [event for event in events if event.blocks_writes is not None] or events
@@ -260,7 +273,7 @@ def _past(period: Period) -> str:
 
 
 def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
-    """Only the first row of each day has the date and the UTC offset."""
+    """Yield the timeline's table rows in order. Only the first row of a day has the date and UTC offset."""
     last_day = None
     for at, text in sorted(rows, key=itemgetter(0)):
         time = local_time(at)
@@ -270,7 +283,11 @@ def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
 
 
 def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[float, str]]:
-    """A time without evidence does not end an outage. By itself, it has a row if it is no mere election."""
+    """Yield the timeline's entries about the writes: when they were blocked, and when they worked again.
+
+    A time without evidence does not end an outage. It gets an entry of its own only if it is longer than an
+    ordinary election.
+    """
     starts = deque(sorted(start for start, _ in found.blocked))
     for start, end in union([*found.blocked, *found.unknown]):
         is_blocked = bool(starts) and starts[0] <= end
@@ -298,19 +315,26 @@ def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> 
 def _of_alerts(
     alerts: Sequence[DueAlert], pauses: Sequence[Span], until: float
 ) -> Iterator[tuple[float, str]]:
-    """Yield each alert that was due, and its repair. An outage is solved only when its pause is over."""
+    """Yield the timeline's entries for each alert that was due, and for its repair.
+
+    An alert about writes counts as solved only when its pause is over.
+    """
     for alert in alerts:
         first, last = alert.problems[0], max(alert.problems, key=lambda period: period.span[1])
         began, end = first.began, alert.end
         if alert.check.is_about_writes and (pause := pause_at(pauses, alert.at)):
             began, end = min(began, pause[0]), max(end, pause[1])
         yield alert.at, f"alert after {duration(alert.at - began)}: {_summary(first, until)}"
-        if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:  # that has a row
+        # The end of an isolation has an entry of its own in the timeline.
+        if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:
             yield end, f"solved after {duration(end - began)}: {_past(last)}"
 
 
 def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
-    """Yield each problem and its repair, for a report without alerts, as from a bundle of version 0.5.0."""
+    """Yield the timeline's entries for each problem and its repair, if the report has no alerts.
+
+    For example, the events in a bundle of version 0.5.0 do not say when a problem alerted.
+    """
     for period in problems:
         yield period.began, f"problem: {_summary(period, until)}"
         if period.is_solved and period.raised.check != NODE_ISOLATED.name:

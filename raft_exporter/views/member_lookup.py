@@ -59,11 +59,14 @@ def on_same_host(one: MemberView, other: MemberView) -> bool:
 def maybe_on_same_host(
     member: MemberView, cluster: Sequence[MemberView], others: Sequence[MemberView]
 ) -> list[MemberView]:
-    """Return those members of another cluster, ``others``, that are not known to be on a different host.
+    """Return the members of another cluster, ``others``, that may be on the same host as ``member``.
 
-    ``member`` belongs to ``cluster``. A host can have several addresses, so different addresses prove
-    different hosts only if both are of one kind, and the clusters have some host address in common. For
-    example, vault-2.example.org can be 10.0.0.2. So can 192.168.0.2, if Vault has a network of its own.
+    ``member`` belongs to ``cluster``. A host can have several addresses, so two different addresses do not
+    always mean two hosts. For example, vault-2.example.org can be 10.0.0.2. So can 192.168.0.2, if Vault has
+    a network of its own.
+
+    Different addresses rule out the same host only if both are of one kind (name, IPv4 or IPv6), and the two
+    clusters have some host address in common.
     """
     share_network = any(_same_host(_host(one), _host(other)) for one in cluster for other in others)
     return [
@@ -101,6 +104,7 @@ def _same_host(one: str, other: str) -> bool:
 
 
 def _key(host: str) -> str:
+    """Return one spelling for all ways to write a host, so that hosts can be compared."""
     host = host.strip("[]")
     return str(ipaddress.ip_address(host)) if _is_ip(host) else host.rstrip(".").lower()
 

@@ -79,7 +79,10 @@ class MemberMetrics:
 
 @lru_cache(maxsize=1 << 10)
 def one_of(values: Iterable[str], current: str, *labels: str) -> tuple[Sample, ...]:
-    """Return a 1 for the current value of the last label, and a 0 for each other one."""
+    """Return one sample for each of ``values``: 1 for ``current``, and 0 for the others.
+
+    The value becomes the last label, after ``labels``.
+    """
     return tuple(((*labels, value), value == current) for value in values)
 
 
@@ -103,7 +106,8 @@ def _add_state(rows: _Rows, view: MemberView, *, small: bool) -> None:
 
 def _add_override(rows: _Rows, peer: str, override: Override | None, *, small: bool) -> None:
     forced = override.state if override else ""
-    # Released alert rules need one 0: they count the lost voters that have no override.
+    # Even the small set needs one series with a 0. The alert rules of earlier releases use it to count the
+    # lost voters that have no override.
     rows[metrics.PEER_OVERRIDE] += one_of((forced or IGNORE,) if small else FORCED, forced, peer)
     if override:
         rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))

@@ -36,7 +36,7 @@ class Metric(Struct, frozen=True):
 
     @property
     def names(self) -> set[str]:
-        """Its name, and those of its series."""
+        """The name of the metric, and the names of its series, such as a histogram's ``_bucket``."""
         suffixes = ("", "_bucket", "_count", "_sum") if self.kind is MetricType.HISTOGRAM else ("",)
         return {self.name + suffix for suffix in suffixes}
 
@@ -175,7 +175,8 @@ NODE_THREAD_SATURATION: Final = Metric(
     f"Share of time that a hashicorp/raft thread is busy. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
-# The alert rules read these seven. Their labels have a prefix, so no label of a target collides with them.
+# The metrics from here to ``ALONE`` export the verdict, and the alert rules read most of them. Their labels
+# have a prefix, so that no label of a target collides with them.
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
@@ -278,7 +279,8 @@ HEALTH_CHECK: Final = Metric(
     "or empty.",
     ("check", "peer"),
 )
-# The name begins with raft_cluster_, because released lists of the metrics to keep have that pattern.
+# The name begins with raft_cluster_, because the metric filters that earlier releases recommend keep that
+# prefix.
 HEALTH_CHECK_ACTIVE: Final = Metric(
     "raft_cluster_check_active",
     _G,

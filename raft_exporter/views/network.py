@@ -12,7 +12,10 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.views.api_responses import Check
 
 _KINDS: Final = ProbeKind.RAFT, ProbeKind.TLS, ProbeKind.TCP, ProbeKind.SIDECAR
-"""The best measure comes first. If a Raft port answers only members, the requests for reports remain."""
+"""The kinds of probe from which the round trip is taken, the best measure first.
+
+If a Raft port answers only members, the requests for the reports of its sidecar remain.
+"""
 
 
 def network_checks(state: ClusterState, now: float) -> Iterator[Check]:
@@ -47,7 +50,7 @@ def network_warning(state: ClusterState, now: float) -> str:
 
 
 def _measured(state: ClusterState) -> Iterator[tuple[str, RecentProbes]]:
-    """Yield the other members that have ever answered, by name."""
+    """Yield each other member that has ever answered, with its recent probes of the best kind."""
     for peer in sorted(state.members, key=state.name_of):
         member = state.members[peer]
         answered = [recent for kind in _KINDS if (recent := member.probes[kind].recent).fastest < inf]

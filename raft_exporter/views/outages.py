@@ -1,4 +1,4 @@
-"""The outages of a report, each with one start, one duration, and the pages that were due."""
+"""Groups the pauses of an incident report into outages, each with a duration and the pages that were due."""
 
 from __future__ import annotations
 
@@ -13,11 +13,14 @@ from raft_exporter.views.periods import overlapping
 from raft_exporter.views.times import duration, local_time
 
 _EDGES: Final = 2 * MAX_GAP
-"""Seconds at the start and the end of a measured outage for which there is no evidence."""
+"""Seconds of an outage that may lack evidence, at its start and its end, while it still counts as proven."""
 
 
 class Outage(NamedTuple):
-    """A time in which no sidecar saw a working leader. Pauses that recur under one page are one outage."""
+    """One outage: a time in which no sidecar saw a working leader.
+
+    It has several ``pauses`` if writes stopped repeatedly while the same page was firing.
+    """
 
     pauses: Sequence[Span]
     proven: Sequence[Span]
@@ -26,7 +29,7 @@ class Outage(NamedTuple):
 
     @property
     def seconds(self) -> float:
-        """The whole time without a working leader."""
+        """The total length of the pauses."""
         return _length(self.pauses)
 
     @property
@@ -35,7 +38,10 @@ class Outage(NamedTuple):
         return self.pauses[0][0], self.pauses[-1][1]
 
     def sentence(self, until: float) -> str:
-        """Return its duration in words. The whole time comes first, even if only a part is proven."""
+        """Return the sentences that say for how long writes were blocked. The report ends at ``until``.
+
+        If only a part of the time is proven, the text gives the whole time first, and then that part.
+        """
         proven = _length(self.proven)
         is_proven = self.seconds - proven <= min(_EDGES, proven)
         spans = self.proven if is_proven else self.pauses
@@ -52,7 +58,10 @@ class Outage(NamedTuple):
 
 
 def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[Outage]:
-    """Return the outages of a report, the longest first. ``alerts`` are sorted by their time."""
+    """Return the outages of a report: those with proof or a page first, and then by length, descending.
+
+    ``alerts`` must be sorted by their time.
+    """
     pauses = union([*found.blocked, *found.unknown])
     pages = [each for each in alerts if each.pages and each.check.is_about_writes]
     paged = ((min(period.began for period in each.problems), each.end) for each in pages)

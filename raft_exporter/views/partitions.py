@@ -1,4 +1,8 @@
-"""When the event logs together prove that no voter could lead. No single sidecar can know that."""
+"""Finds the times in which the event logs together prove that a partition left no majority.
+
+No single sidecar can know that, because an isolated sidecar can't tell whether the others work. The incident
+report counts these times as blocked.
+"""
 
 from __future__ import annotations
 
@@ -14,10 +18,11 @@ _STILL_ISOLATED: Final = 5.0
 
 
 def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:
-    """Return those times. ``events`` has those of each sidecar, by the name of its member.
+    """Return the times in which so many nodes were isolated that the cluster had no leader.
 
-    An isolated node can't lead. It can still follow a leader, unless the cluster has only three members.
-    A member without a record may have worked.
+    ``events`` is the event log of each sidecar, by the name of its member. An isolated node can't lead, but
+    it can still follow a leader. So all members must be isolated, or two in a cluster of up to three. A
+    member without an event log may have worked.
     """
     named = {event.name or event.peer for own in events.values() for event in own if event.after}
     members = len(named | events.keys())
@@ -32,7 +37,10 @@ def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:
 
 
 def _isolations(events: Sequence[Event]) -> Iterator[Span]:
-    """An isolation is proven up to the last event of the same process."""
+    """Yield the times in which one sidecar's node was proven to be isolated. They can overlap.
+
+    If the sidecar restarted during an isolation, the proof ends with its last event before the restart.
+    """
     since = None
     for event in events:
         if since is not None and event.kind is not EntryKind.STARTED:

@@ -1,4 +1,7 @@
-"""When each problem lasted, from the event logs."""
+"""Turns the events of the sidecars into periods: from when to when each problem lasted.
+
+The incident report is built from these periods.
+"""
 
 from __future__ import annotations
 
@@ -17,31 +20,44 @@ from raft_exporter.views.cluster_view import CheckView
 
 
 class Period(Struct, frozen=True):
-    """A time in which a sidecar had a health check active."""
+    """A time in which a problem was active at a sidecar.
+
+    ``raised`` is the event with which it became active, and ``span`` the Unix times from then until its end.
+    """
 
     raised: Event
     span: Span
     began: float
     """When the problem began. The check became active later, when it was confirmed."""
     alerted: float | None = None
-    """When it began to alert, if that is known."""
+    """When the problem began to alert. None if it has not, or if that is unknown."""
     is_solved: bool = False
-    """False if it is active, has turned into another problem, or was lost in a restart of the sidecar."""
+    """Whether the problem has ended with a repair.
+
+    False if it is still active, has turned into another problem, or was lost in a restart of the sidecar.
+    """
 
 
 def pause_at(pauses: Sequence[Span], at: float) -> Span | None:
-    """Return the one of these sorted spans that contains a Unix time, or None."""
+    """Return the pause that contains the Unix time ``at``, or None. ``pauses`` must be sorted."""
     position = bisect_right(pauses, at, key=itemgetter(0))
     return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
 
 
 def overlapping(spans: Sequence[Span], start: float, end: float) -> Sequence[Span]:
-    """Return the sorted spans that overlap a time. Bisection keeps a long report fast."""
+    """Return those of the sorted ``spans`` that overlap the time from ``start`` to ``end``.
+
+    This uses bisection, to keep a long report fast.
+    """
     return spans[bisect_left(spans, start, key=itemgetter(1)) : bisect_right(spans, end, key=itemgetter(0))]
 
 
 def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:
-    """Yield when one sidecar had each health check active. ``checks`` still are, and end at ``until``."""
+    """Yield a period for each problem in the ``events`` of one sidecar.
+
+    A problem that has not ended lasts until ``until``. Its start and the start of its alert then come from
+    ``checks``, the problems that are active at that time.
+    """
     ages: dict[tuple[str | None, str | None], tuple[float, float | None]] = {
         (check.check, check.peer): (check.since_seconds, check.alerted_seconds) for check in checks
     }
@@ -66,7 +82,7 @@ def _period(raised: Event, end: float, lasted: float, alerted_for: float | None)
 
 
 def merged(periods: Iterable[Period]) -> list[Period]:
-    """Return one period for each problem, however many sidecars detected it, in the order of their start."""
+    """Join the periods in which several sidecars had the same problem. Return them sorted by their start."""
     found: dict[tuple[str | None, str | None], list[Period]] = defaultdict(list)
     for period in sorted(periods, key=attrgetter("began")):
         same = found[period.raised.check, period.raised.peer]

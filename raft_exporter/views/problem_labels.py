@@ -1,4 +1,7 @@
-"""The texts of problems as label values. Each new text is a new series, so they are short and steady."""
+"""Prepares the texts of problems for use as label values.
+
+Each new label value starts a new series in Prometheus. So the texts are kept short, and change rarely.
+"""
 
 from __future__ import annotations
 
@@ -17,13 +20,19 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
 LOOKBACK: Final = 300.0
-"""Seconds for which Prometheus uses the last value of a series that ended while it restarted."""
+"""Prometheus' lookback, in seconds: for so long, it uses the last value of a series without an end marker.
+
+That marker is missing if the series ended while Prometheus was restarting.
+"""
 _STEADY: Final = 600.0
-"""Seconds for which a text stays if only its figures change."""
+"""Seconds for which the exported text of a problem stays the same if only the numbers in it change."""
 _FIGURE: Final = re.compile(
     r"(?<![^\s(])(?!(?:\d+ of (?:its )?)?\d+ voters)(?<!voters, and has )\d+(?:\.\d+)?(?=[.,)]?(?:\s|\Z))"
 )
-"""A separate number, such as the 2 in "2 GiB". Not in vault-2 or in an address, and not a count of voters."""
+"""Matches a number that can change in a text, such as the 2 in "2 GiB".
+
+It does not match a number in a name such as vault-2 or in an address, or a count of voters.
+"""
 
 
 class SteadyTexts:
@@ -33,10 +42,10 @@ class SteadyTexts:
         self._state = state
         self._shown: dict[tuple[Key, str], tuple[str, float]] = {}
         self._causes: dict[tuple[object, ...], str] = {}
-        """The causes of the last scrape in words. Wording them again would be a fifth of its cost."""
+        """The text of each cause at the last scrape. Writing them again would be a fifth of its cost."""
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
-        """Return the texts to export at the observed time ``now``."""
+        """Return ``texts`` for export at the observed time ``now``: shortened, and with steady numbers."""
         before, self._shown = self._shown, {}
         names = set(self._state.names().values()) if texts else set()  # a name can be a number
         for key, text in texts.items():
@@ -46,7 +55,7 @@ class SteadyTexts:
         return {key: text for (key, _), (text, _) in self._shown.items()}
 
     def causes(self, problems: Iterable[Problem], sidecar: SidecarStatus, now: float) -> list[Sample]:
-        """Return a sample for each problem with a known cause, or with details."""
+        """Return a sample of ``raft_cluster_check_cause`` for each problem with a cause or with details."""
         details, steps = {}, {}
         worded, self._causes = self._causes, {}
         for problem in problems:
@@ -65,7 +74,10 @@ class SteadyTexts:
 
 
 class EndedSeries:
-    """Adds a 0 for each series that ended lately, so that its alert ends also if Prometheus restarts."""
+    """Keeps exporting a series with the value 0 for ``LOOKBACK`` seconds after it has ended.
+
+    Its alert then ends in time, even if Prometheus was restarting when the series disappeared.
+    """
 
     def __init__(self) -> None:
         self._active_at: dict[tuple[str, ...], float] = {}
@@ -75,7 +87,7 @@ class EndedSeries:
         self._active_at = {labels: at for labels, at in self._active_at.items() if wanted(labels)}
 
     def added_to(self, samples: Iterable[Sample], now: float) -> list[Sample]:
-        """Return the samples of a scrape, and the zeros."""
+        """Return the samples of a scrape, plus a 0 for each series that has ended lately."""
         values = dict(samples)
         seen = self._active_at | {labels: now for labels, value in values.items() if value}
         self._active_at = {labels: at for labels, at in seen.items() if now - at < LOOKBACK}
@@ -83,7 +95,10 @@ class EndedSeries:
 
 
 def missing_label(problem: Problem) -> str:
-    """Return the label that makes the page about another missing voter a new alert."""
+    """Return the label with the ids of the missing voters.
+
+    With this label, the page about a different voter is a new alert, and so is sent again.
+    """
     return short(",".join(problem.missing_ids))
 
 

@@ -1,4 +1,4 @@
-"""Each problem in words: every command shows the same stage, cause, effect on writes and first step."""
+"""Puts the problems of a health view into words, so that all commands and the report show the same text."""
 
 from __future__ import annotations
 
@@ -19,18 +19,19 @@ MEASURED: Final = "measured"
 
 
 class ProblemText(Struct, frozen=True):
-    """A problem, or what is unknown. ``stage`` is the severity of an active problem.
+    """One entry in a list of problems. It can also say what is unknown, or what the write probes measure.
 
-    Only an active problem has a first ``step``: while it is being confirmed, it can end by itself.
+    ``stage`` is the word before the text: the severity of an active problem, or a word such as "confirming"
+    or "solved". A problem that is still being confirmed has no ``step``, because it can end by itself.
     """
 
     stage: str
     text: str
     step: str = ""
     related: str = ""
-    """The other problems of its incident."""
+    """A sentence with the other problems of the same incident, or an empty text."""
     waits: bool = False
-    """It may be a restart, and does not notify yet."""
+    """Whether the problem does not notify yet, because its members may only be restarting."""
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
@@ -58,6 +59,7 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
 
 
 def _listed(checks: Iterable[CheckView], health: HealthView) -> Iterator[CheckView]:
+    """Yield the problems that get an entry of their own. A suspected outage replaces ``node_isolated``."""
     replaced = NODE_ISOLATED.name if health.suspected else ""
     return (each for each in checks if not each.fold and each.check != replaced)
 
@@ -74,7 +76,10 @@ def _alert_in(check: CheckView) -> float:
 
 
 def _text(check: CheckView, times: str) -> str:
-    """Return the words of its notification. Earlier releases have no title."""
+    """Return the words of a problem's notification, followed by its check and ``times`` in brackets.
+
+    A sidecar of an earlier release reports no title, so the summary and the effect are used instead.
+    """
     words = f"{check.title} {check.text}" if check.title else f"{check.summary} {check.effect}"
     return f"{words.strip()} ({check.check}, {times})"
 

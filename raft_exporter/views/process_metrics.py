@@ -1,7 +1,7 @@
-"""The standard metrics of a Python process.
+"""The standard metrics of a Python process, such as its CPU time and memory.
 
-prometheus-client defines them, and reads those that never change. Its collectors would need a third of the
-CPU time of a scrape for the others.
+prometheus-client supplies their definitions, and the values that never change. This module reads the other
+values itself, because the library's collectors would need a third of the CPU time of a scrape.
 """
 
 from __future__ import annotations

@@ -20,7 +20,10 @@ class RecentWrites(Struct, frozen=True, order=True):
 
 
 def recent_writes(history: WriteHistory, wall: float) -> tuple[RecentWrites, ...]:
-    """Return the spans as a report counts them, oldest first. The time between them is unknown."""
+    """Return when writes were accepted or blocked in the hour before ``wall``, oldest first.
+
+    The spans are computed as for an incident report. In the gaps between them, the answer is unknown.
+    """
     since = wall - _HOUR
     periods = [period for period in history.periods if period.end > since]
     measured = [period for period in history.measured if period.end > since]

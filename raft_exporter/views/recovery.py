@@ -51,9 +51,10 @@ def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
 
 
 def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
-    """Return the conclusion, and what to do, one step after the other.
+    """Return the conclusion of a recovery plan, and the steps to take, in order.
 
-    After an empty line, a step has lines that must be shown as they are.
+    If a step contains an empty line, the lines after it must be shown unchanged, such as the content of a
+    file.
     """
     match plan.remedy:
         case Remedy.NOTHING:
@@ -169,7 +170,11 @@ def _loss(plan: Plan) -> str:
 
 
 def _file_step(plan: Plan, node: NodeView) -> str:
-    """Return the step with the file. A file with a wrong id is accepted, and no leader is ever elected."""
+    """Return the step that says where to write ``peers.json``, and what it must contain.
+
+    The ids must be right: a server accepts a file with a wrong id, but then never elects a leader. So if the
+    sidecar does not know the ids, the step says where to read them.
+    """
     system = _profile(node)
     on_each = "On each of them" if len(plan.survivors) > 1 else f"On {_names(plan.survivors)}"
     directory = PurePosixPath(one_line(node.server_dir or ""))

@@ -53,9 +53,10 @@ def render(families: Iterable[Family], *, openmetrics: bool = False) -> str:
 
 @lru_cache(maxsize=2)
 def _template(layout: tuple[Metric | _Row, ...], openmetrics: bool) -> str:
-    """Return the text with ``%s`` for each value. It is the same in most scrapes.
+    """Return the text of a scrape, with ``%s`` in place of each value.
 
-    ``layout`` has each metric, followed by a row for each of its samples.
+    ``layout`` has each metric, followed by a row for each of its samples. The result is cached, because most
+    scrapes have the same series.
     """
     lines = []
     for each in layout:

@@ -1,4 +1,4 @@
-"""The events of all sidecars in one list, and the changes among them that a person would note."""
+"""Merges the event logs of all sidecars into one timeline, and picks the changes that matter to a reader."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.wording import sentence
 
 SAME: Final = 15.0
-"""Seconds within which sidecars report the same event."""
+"""Seconds within which equal events from different sidecars count as the same event."""
 
 _SETTLED: Final = {State.ONLINE, State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 _CHECKS: Final = {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED}
@@ -28,7 +28,7 @@ class Moment(Struct):
     reported: dict[str, float]
 
     def same(self, other: Event, reporter: str) -> bool:
-        """Return whether another sidecar reports the same event."""
+        """Return whether ``other``, an event from the sidecar ``reporter``, is this same event."""
         return (
             reporter not in self.reported
             and other.at - self.event.at < SAME
@@ -69,7 +69,8 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
 def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
     """Yield the time and the text of each change of a member, of the leader, or of an override.
 
-    A sidecar that starts or returns reports old news. Only the first report counts.
+    A sidecar that starts or returns reports changes that the others have reported long before. Only the first
+    report of each change counts.
     """
     known: dict[str, str] = {}
     leader = None
@@ -95,7 +96,10 @@ def _is_lost(event: Event) -> bool:
 
 
 def _state(moment: Moment) -> str | None:
-    """Return what a member is after an event. None if the event is only a doubt, or about something else."""
+    """Return the state of a member after an event, such as "offline", "sealed" or "left".
+
+    None if the event is not about a member, or if the new state is unconfirmed, such as ``suspect``.
+    """
     event = moment.event
     if event.kind is EntryKind.LEFT and event.before is State.UNKNOWN and len(moment.reported) == 1:
         return None  # a sidecar has replaced its stored members
@@ -107,15 +111,17 @@ def _state(moment: Moment) -> str | None:
 
 
 def _is_news(state: str, known: str | None, event: Event) -> bool:
+    """Return whether a member's ``state`` deserves a row, given the ``known`` state from its last row."""
     if known == EntryKind.LEFT:
         return state == EntryKind.JOINED
     if state == State.ONLINE and known in {None, EntryKind.JOINED}:
-        return event.before is State.RECOVERING  # it has failed before the first event
+        # A member that is online is no news, unless it has recovered from a failure before the first event.
+        return event.before is State.RECOVERING
     return state != known and (known, state) != ("sealed", State.OFFLINE)
 
 
 def _without_former_state(event: Event) -> str:
-    """The former state is usually one that has no row."""
+    """Return the text of an event without the member's former state, which usually has no row of its own."""
     if event.after is State.ONLINE:
         return f"{event.name or event.peer} is online again"
     return sentence(replace(event, before=None)) if event.before else event.text

@@ -1,4 +1,7 @@
-"""The metrics that the alert rules read."""
+"""The metrics that the alert rules read, above all ``raft_cluster_alert`` and ``raft_cluster_witness``.
+
+``health/alerts/prometheus_series.py`` decides which alert series exist. This module adds their labels.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +24,10 @@ from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing
 from raft_exporter.views.text_format import Family, Sample
 
 _DISSENT: Final = 0.5
-"""The weight of a problem that the other sidecars do not confirm. It raises no alert of its check."""
+"""The value of ``raft_cluster_alert`` for a problem that the other sidecars do not confirm.
+
+It does not raise the alert of its check, but only RaftReportersDisagree.
+"""
 
 
 class VerdictMetrics:
@@ -35,7 +41,7 @@ class VerdictMetrics:
         self._ended_alerts, self._ended_terms = EndedSeries(), EndedSeries()
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
-        """Yield the metrics. ``term`` is that of the node, ``url`` the address that the scraper has used."""
+        """Yield the metrics. ``term`` is the node's term, and ``url`` the address that the scraper used."""
         state, witness = self._state, self._health.witness(self._state, verdict)
         own, names = state.node.id or "", state.names()
         introduced = self._health.sidecar.introduction
@@ -49,9 +55,11 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        if witness <= Witness.ALONE:  # a 0 would say that the problem is solved
+        # A sidecar that can't judge the cluster drops its series without a 0, which would mean "solved".
+        if witness <= Witness.ALONE:
             self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
-        link = self._better_url()  # a series with an earlier link needs its 0, too
+        # The link is a label. It is added before the zeros, so that a series with an earlier link gets its 0.
+        link = self._better_url()
         alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
         with_zeros = self._ended_alerts.added_to(alerts, now)
         yield metrics.ALERT, [((*labels, other or url), value) for (*labels, other), value in with_zeros]
@@ -72,12 +80,20 @@ class VerdictMetrics:
         yield metrics.ALONE, self._alone(now)
 
     def _may_end_alone(self, check: HealthCheck) -> bool:
-        """A node of another cluster withdraws its tickets. Ending its pages would leave a gap."""
+        """Return whether a sidecar that can't judge the cluster may still export a 0 for this check.
+
+        It may for the checks of its own node. A node in another cluster also withdraws its tickets, but not
+        its pages: ending them would leave a gap.
+        """
         is_withdrawn = self._state.identities.is_outsider and check.severity is Severity.WARNING
         return check.subject is Subject.NODE or is_withdrawn
 
     def _alone(self, now: float) -> list[Sample]:
-        """A server that was initialized by itself rejects the cluster's token, so its members are unknown."""
+        """Return the sample of ``raft_cluster_alone`` if this server seems to be a cluster by itself.
+
+        Either it is the only member and leads, or its members are unknown because it rejects the token. A
+        server that was initialized separately does not know the token of the real cluster.
+        """
         state = self._state
         cluster_id = state.recent_opinion(now).cluster_id
         if state.knows_members:
@@ -87,6 +103,7 @@ class VerdictMetrics:
         return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
     def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
+        """Yield the samples of ``raft_cluster_alert``, and then the outvoted problems, without the link."""
         published = self._health.published.series
         titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
@@ -110,13 +127,18 @@ class VerdictMetrics:
 
 
 def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
-    """A problem that goes on is no part of one that has ended, or that other sidecars can overrule."""
+    """Return whether ``whole`` may be named in the label ``raft_part_of`` of ``part``.
+
+    A problem that goes on is not a part of one that has ended. Neither is a proven problem a part of a
+    suspicion, which other sidecars can overrule, and no problem is a part of ``writes_unknown``.
+    """
     is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)
 
 
 @lru_cache
 def _in_two_labels(step: str) -> tuple[str, str]:
+    """Split a step between two words, into the values of the labels ``raft_step`` and ``raft_more``."""
     first, *rest = textwrap.wrap(step, LABEL_LENGTH, break_on_hyphens=False)
     return first, short(" ".join(rest))
 

@@ -32,7 +32,7 @@ def leader_text(view: ClusterView) -> str:
 
 
 def margin(quorum: QuorumView) -> tuple[str, str]:
-    """Return the count of online voters and the failure tolerance."""
+    """Return two texts: how many voters are online, and the failure tolerance."""
     if quorum.voters is None:
         return "no members known", "failure tolerance unknown"
     unknown = f", {quorum.voters_unknown} unknown" if quorum.voters_unknown else ""
@@ -65,7 +65,7 @@ def sentence(entry: Entry) -> str:
 
 
 def _change(entry: Entry, name: str | None) -> str:
-    # The time of a recovering member is that since it went offline.
+    # For a recovering member, ``before_for`` is the time since it went offline.
     before = "down" if entry.before is State.RECOVERING else entry.before
     was = f" (was {before} for {duration(entry.before_for)})" if before is not None else ""
     match entry.kind:

@@ -20,7 +20,10 @@ _TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exp
 def write_probe_checks(
     probe: WriteProbe | None, system: str | None, state: ClusterState, now: float
 ) -> Iterator[Check]:
-    """Yield the check. The ``probe`` is None if it is off. Only a ``system`` that has one gets a hint."""
+    """Yield the check of the write probe. ``probe`` is None if the probe is off.
+
+    In that case, the check is a hint to turn it on, and only appears if ``system`` supports the probe.
+    """
     if probe is None:
         if system in HAS_WRITE_PROBE:
             yield Check(_NAME, None, NOT_USED, _TURN_ON)

@@ -34,7 +34,7 @@ _ASCII: Final = _Glyphs("#", "-", "|")
 
 
 class _Row(Struct, frozen=True):
-    """One bar, in seconds: since the last contact of this node, and of any node."""
+    """One bar: the seconds since this node (``own``), and since any node (``any``), had contact."""
 
     label: str
     own: float

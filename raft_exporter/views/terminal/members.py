@@ -22,7 +22,7 @@ from raft_exporter.views.wording import index
 _OPTIONAL: Final = ("index", "term", "main loop", "contact", "role")
 """Columns that a narrow terminal does not show, in the order in which they are dropped."""
 _REASON: Final = 16
-"""A column is dropped only if the reason would get less space. A longer reason is wrapped."""
+"""The least width of the column "reason". Optional columns are dropped to keep it, and longer text wraps."""
 _ADDRESS: Final = 21
 """An address of up to this length is not wrapped. Every IPv4 address with its port fits."""
 _RIGHT: Final = {"for", "contact", "main loop", "lag"}
@@ -76,7 +76,10 @@ def short_table(view: ClusterView, width: int) -> Table:
 
 
 def _last_index(view: ClusterView) -> int:
-    """Return the index of the leader, or else the highest one. That of a follower can be a moment newer."""
+    """Return the log index against which lag is measured: the leader's, or else the highest one.
+
+    The leader's index is preferred even if it is lower, because a follower's can be from a moment later.
+    """
     known = [(each.role is Role.LEADER, each.last_log_index) for each in view.members if each.last_log_index]
     return max(known, default=(False, 0))[1]
 
@@ -111,7 +114,7 @@ def if_they_fail(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
 
 
 def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
-    """Describe what the table has no column for."""
+    """Yield the lines below the table: differing versions, flapping, restored states and overrides."""
     versions: dict[str, list[str]] = {}
     for member in view.members:
         if member.server_version:

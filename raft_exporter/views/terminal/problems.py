@@ -31,7 +31,7 @@ _INDENT: Final = "  "
 
 
 class Paragraph:
-    """A text of which all lines are indented, the first one only if ``indented``."""
+    """A text that is wrapped with a hanging indent. With ``indented``, the first line is indented too."""
 
     def __init__(self, text: str, style: str = "", *, indented: bool = False) -> None:
         self._text = text
@@ -82,10 +82,11 @@ class EffectLine:
 
 
 def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | ShellCommand]:
-    """Yield each incident, and below it the first step. Only an outage is red.
+    """Yield a paragraph for each incident, followed by its first step. Only an outage is red.
 
-    Each one begins with its stage. If the caller has shown a ``verdict``, such as "critical", the incidents
-    of that stage do not repeat it. Their text still says if they wait for a restart.
+    Each paragraph begins with its stage, such as "warning:". ``verdict`` is a stage that the caller has
+    already shown, such as "critical", which the paragraphs do not repeat. Their text still says if they wait
+    for a restart.
     """
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):

@@ -32,16 +32,17 @@ from raft_exporter.views.wording import index, leader_text, margin
 from raft_exporter.views.wording import names as names_of
 
 ENTRIES: Final = 10
-"""Number of events without a height limit."""
+"""The number of events that are shown if the height of the output is not limited."""
 
 _Lines = list[list[Segment]]
 
 
 class Watched(Struct, frozen=True):
-    """The state of the connection to the sidecar; ``at`` is the Unix time of its last answer.
+    """What ``status --watch`` knows about the sidecar at ``url``, besides the state of the cluster.
 
-    ``events`` are the latest ones, oldest first, and ``missing`` explains why there are none.
-    While it does not answer, ``error`` is the reason and ``silent_for`` the seconds since the last answer.
+    ``at`` is the Unix time of the sidecar's last answer. ``events`` are the latest events, oldest first, and
+    ``missing`` explains why there are none. While the sidecar does not answer, ``error`` is the reason, and
+    ``silent_for`` the seconds since its last answer.
     """
 
     url: str
@@ -88,7 +89,7 @@ class _Layout:
         self._details = screen.details
         view, width = screen.view, options.max_width
         effect, found = EffectLine(view.health), problems(view.health)
-        # The counts of a sidecar that is alone say little.
+        # A sidecar that is alone can't count the voters reliably, so its suspicion comes first.
         parts: tuple[RenderableType, ...] = (
             (*found, _head(view)) if view.health.suspected else (_head(view), *found)
         )
