@@ -49,6 +49,7 @@ REPORT: Final = "/api/v1/report"
 
 _MAX_TOKEN: Final = 4096
 _QUESTION: Final = web.RequestKey("question", VerifiedRequest)
+"""The key under which a request keeps its verified signature, so that the response can be signed too."""
 
 
 class Rights(Struct):
@@ -148,6 +149,7 @@ class Access:
         self._passwords.close()
 
     def _check_rate(self) -> None:
+        """Raise HTTPTooManyRequests if the rate limit is used up. All clients share one token bucket."""
         limit = self.settings.rate_limit
         if not limit.interval:
             return
@@ -173,7 +175,10 @@ class Access:
             raise refusal
 
     def _check_sidecar(self, request: web.Request) -> None:
-        """Verify the proof in a request for a report. It is necessary only if the sidecars share a secret."""
+        """Verify the signature of a request for a report, and raise HTTPUnauthorized if it is required.
+
+        It is required only if the sidecars share a secret, and the token is accepted in its place.
+        """
         token = exchange_token(self.token)
         known = self._secrets() if self._secrets is not None else () if token is None else (token,)
         question = verify_request(request.headers.get("Authorization"), known)
@@ -219,7 +224,7 @@ def came_through_socket(request: web.Request) -> bool:
 
 @web.middleware
 async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Add a proof of the shared secret to the response, also to an error, if the request had one."""
+    """Sign the response with the sidecars' shared secret if the request was signed. That includes errors."""
     response = await handler(request)
     question = request.get(_QUESTION)
     if question is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):

@@ -1,8 +1,10 @@
-"""Sends the series that Prometheus gets to Alertmanager, even while Prometheus is down.
+"""Sends the sidecar's alerts directly to Alertmanager, so that they arrive even while Prometheus is down.
 
-The alerts have the same labels as those of the Prometheus rules, so that Alertmanager merges them. They are
-never resolved by a message: that would also end the alert of a sender that is not done yet. Each has an
-expiry instead, and Alertmanager keeps the latest one.
+The alerts are made from the same series that Prometheus scrapes. They have the same labels as the alerts of
+the Prometheus rules, so that Alertmanager merges them.
+
+The sidecar never sends a resolved alert, because that would also end the alert of another sender that still
+has the problem. Instead, each alert has an expiry, and Alertmanager keeps the latest one.
 """
 
 from __future__ import annotations
@@ -41,14 +43,21 @@ from raft_exporter.views.problem_labels import missing_label, short
 _log = logging.getLogger(__name__)
 
 _CHECK_SECONDS: Final = 0.25
+"""Seconds between two checks for new alerts."""
 _REPEAT_SECONDS: Final = 3.0
-"""Alertmanager ends an alert that is not repeated."""
+"""Seconds between two transmissions of the same alerts. An alert that is not repeated expires."""
 _RETRY_SECONDS: Final = 1.0
 _MARGIN_SECONDS: Final = 10.0
-"""An alert outlasts its series by this time. Prometheus needs as long for a scrape and an evaluation."""
+"""Seconds by which a direct alert outlasts its series.
+
+Prometheus needs about as long for a scrape and an evaluation, so both versions of the alert end together.
+"""
 _TIMEOUT: Final = 5.0
 _ERROR_SECONDS: Final = 300.0
-"""The alert for an internal error repeats for so long. It then expires together with that of the rule."""
+"""Seconds for which the alert about an internal error is repeated, and after which each copy expires.
+
+The alert then ends together with the alert of the Prometheus rule.
+"""
 
 
 class Origin(NamedTuple):
@@ -93,7 +102,10 @@ def alerts_of(
 
 
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
-    """Return the alert for a series. It expires when that of the rule would end if the problem ended now."""
+    """Return the alert for a series, in the format of Alertmanager's API.
+
+    It expires when the alert of the Prometheus rule would end if the problem ended at this moment.
+    """
     problem, check = series.problem, series.problem.check
     labels = {
         "alertname": check.alert,
@@ -103,7 +115,8 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "peer": problem.peer_label,
         "severity": check.severity,
     }
-    # A suspicion may be false, and then hides true alerts whose sidecars do not know of it.
+    # A suspicion is not held. It may be false, and would then inhibit real alerts from sidecars that do not
+    # know of it.
     held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.keep_firing
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
@@ -111,7 +124,10 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
 
 
 class RecentErrors:
-    """Finds out whether there was an internal error lately. That needs no health check."""
+    """Tracks whether the sidecar had an internal error lately.
+
+    It reads only the error counter, because the error may have stopped the health checks.
+    """
 
     def __init__(self) -> None:
         self._total, self._until = INTERNAL_ERRORS.total, -inf
@@ -157,9 +173,10 @@ def _alert(
 
 
 class Alertmanager:
-    """Sends ``alerts`` to every Alertmanager: a new alert immediately, the others every 3 seconds.
+    """Sends the alerts to every Alertmanager: a new alert immediately, and all alerts every 3 seconds.
 
-    ``alerts`` gets the time of that Alertmanager, whose clock decides when an alert expires.
+    ``alerts`` returns the present alerts. Its argument is the Unix time by the receiving Alertmanager's
+    clock, because that clock decides when an alert expires.
     """
 
     def __init__(
@@ -192,7 +209,7 @@ class Alertmanager:
         await self._tasks.close()
 
     async def _run(self, url: str) -> None:
-        """Send to one Alertmanager, so that it does not delay the others."""
+        """Keep sending the alerts to one Alertmanager. Each has a task, so a slow one delays no other."""
         loop = asyncio.get_running_loop()
         sent: set[str] = set()
         due, failing = 0.0, False

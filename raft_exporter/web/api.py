@@ -75,7 +75,10 @@ class Parts(Struct, frozen=True, kw_only=True):
     unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
     """Returns the answer in place of a report, while the node's id is unknown."""
     introduce: Callable[[str], object] = str
-    """Takes the header in which another sidecar names the member that it asks about."""
+    """Takes the request header in which another sidecar says which member it expects beside this one.
+
+    This is how a sidecar learns who its node is, while the node does not report its id.
+    """
     writes: Callable[[], Sequence[WritePeriod]] = tuple
     measured_writes: Callable[[], Sequence[WritePeriod]] = tuple
     mutes: Callable[[], Sequence[Override]] = tuple
@@ -151,7 +154,8 @@ class Handlers:
         groups = self._parts.targets()
         if groups is None:
             raise web.HTTPServiceUnavailable(reason="the members or their sidecars are not known yet")
-        if not came_through_socket(request):  # the host of such a request is no address
+        # The ``Host`` header of a request through the Unix socket is not an address of this sidecar.
+        if not came_through_socket(request):
             own, config = self._parts.view().node.id, self._parts.configuration()
             groups = with_own_address(groups, own, config, f"{request.scheme}://{request.host}")
         return _json(groups)
@@ -193,7 +197,8 @@ class Handlers:
         if path is None or before <= after + 1:
             return []
         try:
-            async with self._reading:  # a disk that hangs takes only one thread
+            # One read at a time, so that a hung disk blocks only one thread.
+            async with self._reading:
                 return await asyncio.to_thread(database.events, Path(path), after, before, limit, peer)
         except StoreError as error:
             raise web.HTTPServiceUnavailable(reason=one_line(str(error))) from error
@@ -218,7 +223,8 @@ class Handlers:
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())
         config["policy"] |= WITHOUT_EFFECT
-        config["node"]["api"]["basic_auth"] = bool(config["node"]["api"]["basic_auth"])  # released as a flag
+        # Earlier releases return true or false here, and never null.
+        config["node"]["api"]["basic_auth"] = bool(config["node"]["api"]["basic_auth"])
         return web.Response(
             body=msgspec.json.encode(_without_queries(config)), content_type="application/json"
         )
@@ -299,7 +305,10 @@ class Handlers:
         return peer
 
     def _former_member(self, name: str) -> str:
-        """Return the id of the last member that had this name in an event. Any other text can be an id."""
+        """Return the id of the last member that had this name in an event.
+
+        If there is none, return ``name`` itself, because it can be the id of a former member.
+        """
         entries = reversed(self._parts.events.after(0, LAST_NUMBER))
         return next((entry.peer for entry in entries if entry.peer and entry.name == name), name)
 

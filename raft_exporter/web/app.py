@@ -30,7 +30,7 @@ from raft_exporter.web.stream import PageStream, Seconds
 _log = logging.getLogger(__name__)
 
 SERIES: Final = ("all", "small")
-"""The sets of series of ``/metrics``."""
+"""The values of the parameter ``series`` of ``/metrics``: all series, or a smaller set."""
 
 _MAX_BODY: Final = 64 * 1024
 _ERROR_HEADERS: Final = {"Allow", "Retry-After", "WWW-Authenticate"}
@@ -43,7 +43,11 @@ _HEADERS: Final = {
 
 
 def _url_for_links(request: web.Request, parts: Parts) -> str:
-    """Return the address for the links of alerts. An agent on this host uses one that works only here."""
+    """Return the base URL for the links in alerts. Usually, that is the address that the scraper has used.
+
+    An agent on this host scrapes a loopback address, which works only here. The sidecar's own public address
+    then replaces it, if that is known.
+    """
     requested = _requested_url(request)
     if not _is_loopback(requested):
         return requested
@@ -59,7 +63,10 @@ def _is_loopback(url: str) -> bool:
 
 
 def _requested_url(request: web.Request) -> str:
-    """Return the address that a client has used. Only the answer to this request contains it."""
+    """Return the base URL that a client has used, from its ``Host`` header.
+
+    The client controls that header, so the URL appears only in the response to this request.
+    """
     with suppress(ConfigError):
         url = parse_sidecar_url(f"{request.scheme}://{request.headers.get('Host', '')}")
         if len(url) <= LABEL_LENGTH:

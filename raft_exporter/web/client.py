@@ -45,17 +45,21 @@ from raft_exporter.views.wording import names
 _TIMEOUT: Final = 5.0
 _PIECE: Final = 64 * 1024
 MAX_BODY: Final = 3 * 1024 * 1024
-"""Bytes of an answer. That of a cluster with 150 members has 2 MiB."""
+"""The maximum size of a response, in bytes. The response for a cluster of 150 members has 2 MiB."""
 _MAX_EVIDENCE: Final = 32 * 1024 * 1024
 _MAX_REASON: Final = 1500
 _FIRST_SECONDS: Final = 10.0
-"""After its start, a sidecar needs up to this long to hear from its node and from the other sidecars."""
+"""Seconds that a sidecar can need after its start to hear from its node and from the other sidecars."""
 
 _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
 _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
-"""A note of the error, because it only fits if the error ends a command."""
+"""The advice for a sidecar that does not answer.
+
+It is added to the exception as a note, and not to its message, because it fits only if the error ends a
+command.
+"""
 
 _Query: TypeAlias = Mapping[str, str | int | None]
 """The parameters of a request. Those that are None are not sent."""
@@ -202,9 +206,9 @@ class SidecarClient:
         return self._fetch("GET", path, limit=_MAX_EVIDENCE)
 
     def sidecars(self) -> dict[str, SidecarClient]:
-        """Return a client for the sidecar of each member, by member.
+        """Return a client for the sidecar of each member, by the member's id.
 
-        It has the same credentials only if the connection is encrypted.
+        A client gets this client's credentials only if its connection uses HTTPS.
         """
         try:
             groups = _TARGETS.decode(self.document("/sd"))
@@ -282,14 +286,19 @@ class SidecarClient:
                 if (status := response.status_code) != HTTPStatus.OK:
                     raise ClientError(self._refusal(method, status, _reason(content)), status)
                 return content
-        except OSError as error:  # those of requests are such, and it lets others through
+        # The exceptions of requests are subclasses of OSError, and requests also lets plain ones through.
+        except OSError as error:
             failure = ClientError(f"can't query {self.label}: {cause_of(error)}")
             if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):
                 failure.add_note(_NO_ANSWER_HINT)
             raise failure from error
 
     def _refusal(self, method: str, status: int, reason: str) -> str:
-        """Return why a request has failed. A sidecar always gives a ``reason``."""
+        """Return the error message for a response with the HTTP status ``status``.
+
+        ``reason`` is the error text in the response. A sidecar always sends one, so without it, some other
+        program has answered.
+        """
         phrase = responses.get(status, str(status))
         if status in {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN}:
             return f"{self.label} denies access: {reason or phrase}{self._hint(method, status)}"

@@ -20,7 +20,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.server import MAX_CONNECTIONS
 
 MAX_KNOWN: Final = 256
-"""The number of cached results."""
+"""The number of cached password comparisons from which the wrong passwords are dropped from the cache."""
 MAX_WAITING: Final = MAX_CONNECTIONS
 """The number of requests of one client address that can wait for a comparison.
 
@@ -57,9 +57,9 @@ def same(given: str, right: Secret) -> bool:
 class Passwords:
     """Compares passwords with the bcrypt hashes of ``users``, in a separate thread.
 
-    It caches results by a keyed hash, so that a client waits only once. The queue has at most one
-    comparison of each client address, so an address that sends many guesses delays other clients by one
-    comparison.
+    Each result is cached under a keyed hash of the credentials, so that a client waits for bcrypt only once.
+    The thread's queue has at most one comparison for each client address. So an address that sends many
+    guesses delays other clients by only one comparison.
     """
 
     def __init__(self) -> None:
@@ -73,7 +73,8 @@ class Passwords:
         """Return whether the password is correct, or None if too many requests of this address wait."""
         # The response time must not show whether a user exists.
         stored = self.users.get(name) or b"$2b$%b$%b" % (self._highest_cost(), b"." * 53)
-        # With the name, because all unknown users have the same hash. A name has no colon.
+        # The cache key includes the name, because all unknown users have the same dummy hash. A name has no
+        # colon, so the key is unambiguous.
         digest = hashlib.blake2b(b"%b%b:%b" % (stored, name.encode(), password), key=self._key).digest()
         if digest not in self._known:
             turn = self._turns.setdefault(address, _Turn())

@@ -12,9 +12,9 @@ from raft_exporter.web.access import came_through_socket
 
 
 def may_be_first_client(request: web.Request) -> bool:
-    """Return whether the request is like those of the first release of the command ``events``.
+    """Return whether a request looks like one from the command ``events`` of the first release.
 
-    It refuses the whole answer if that has a kind or a state that it does not know.
+    That command refuses the whole response if an event has a kind or a state that it does not know.
     """
     return (
         request.headers.get("User-Agent", "").startswith("python-requests/")
@@ -24,7 +24,7 @@ def may_be_first_client(request: web.Request) -> bool:
 
 
 def for_first_client(event: Event) -> Event:
-    """Return the event with the kinds and states of the first release. Its text stays."""
+    """Return an event that uses only the kinds and states of the first release. Its text is unchanged."""
     kind = EntryKind.STATE if event.kind in {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED} else event.kind
     before, after = (
         State.OFFLINE if state is State.RECOVERING else state for state in (event.before, event.after)

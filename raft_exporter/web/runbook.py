@@ -1,4 +1,7 @@
-"""Serves the runbook of the alerts, and the pages that it links to. They need no other web site."""
+"""Serves the runbook of the alerts, and the pages of the docs that it links to, as HTML.
+
+So the links in notifications work without access to any other web site.
+"""
 
 from __future__ import annotations
 
@@ -70,7 +73,7 @@ def manual_archive() -> bytes:
 
 
 def _route(name: str) -> web.RouteDef:
-    """The first request renders the page, so that the start does not wait."""
+    """Return the route of one page. The first request renders it, so that the start is not delayed."""
     render = cache(lambda: runbook_page(manual_text(name)))
 
     async def runbook(_: web.Request) -> web.Response:
@@ -109,7 +112,11 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
 
 
 def _adapt(token: Token) -> None:
-    """Replace the inline style of a cell, which the policy blocks. Let the keyboard scroll a wide table."""
+    """Adapt a token of a table to the page.
+
+    A class replaces a cell's inline style, which the Content-Security-Policy blocks. The table can get the
+    focus, so that the keyboard can scroll a wide one.
+    """
     if style := token.attrs.pop("style", None):
         token.attrSet("class", str(style).removeprefix("text-align:"))
     if token.type == "table_open":
@@ -117,7 +124,10 @@ def _adapt(token: Token) -> None:
 
 
 def _redirect(link: Token) -> None:
-    """Lead a link to the served page. Of any other file of the repository, only the name remains."""
+    """Point a link at the page that the sidecar serves.
+
+    A link to any other file of the repository loses its target, and names the file in its tooltip.
+    """
     name, mark, anchor = str(link.attrGet("href")).partition("#")
     if name in _SERVED_AS:
         link.attrSet("href", _SERVED_AS[name] + mark + anchor)

@@ -28,19 +28,26 @@ _log = logging.getLogger(__name__)
 FULL: Final = "full"
 """Rejection reason: MAX_CONNECTIONS are open, and a new connection replaces another one."""
 MAX_CONNECTIONS: Final = 128
-"""A connection uses up to 1 MB, and the examples for Kubernetes limit the sidecar's memory to 256 MiB."""
+"""The usual limit of open TCP connections. At the limit, a new connection replaces an old one.
+
+A connection uses up to 1 MB, and the examples for Kubernetes limit the sidecar's memory to 256 MiB.
+"""
 IDLE_SECONDS: Final = 75.0
-"""Longer than a minute, the longest usual scrape interval."""
+"""Seconds for which an idle connection stays open. That exceeds the longest usual scrape interval, 60 s."""
 HANDSHAKE_SECONDS: Final = 5.0
 MAX_HEADERS: Final = 64
 UNREAD_SECONDS: Final = 30.0
 """The kernel closes a connection if the client reads no data for this time."""
 _ACCEPTED_AT_ONCE: Final = 8
-"""With asyncio's default of 100, many new connections would replace one before its first answer."""
+"""How many connections are accepted in one turn of the event loop.
+
+With asyncio's default of 100, a flood of new connections could replace a connection before it gets its first
+response.
+"""
 _MAX_QUEUE: Final = 1024
-"""New connections that can wait in the kernel. Further clients try again after a second."""
+"""How many new connections can wait in the kernel's queue. Further clients try again after a second."""
 _SHUTDOWN_SECONDS: Final = 0.4
-"""aiohttp waits this long for requests to finish, and again after it cancels them."""
+"""Seconds that aiohttp waits at shutdown for requests to finish, and again after it cancels them."""
 
 
 class WebServer:
@@ -139,15 +146,18 @@ class WebServer:
             self._rejected(FULL)
             starting = [each for each in self._connections if each.is_starting]
             ready = [each for each in self._connections if not each.is_starting]
-            max(ready, starting, key=len)[0].abort()  # so neither group can replace the other one
+            # Close the least recently used connection of the larger group. So a flood of handshakes can't
+            # displace all established connections, nor the other way round.
+            max(ready, starting, key=len)[0].abort()
         return _Connection(cast("web.Server", self._runner.server)(), self._connections)
 
 
 class _Connection(asyncio.Protocol):
-    """Passes a connection to ``handler``. It is in ``connections`` until its socket is closed.
+    """Wraps the protocol ``handler`` of one connection, and keeps ``connections`` up to date.
 
-    With TLS, the socket stays open until the client confirms the end of the connection, or for 30 s.
-    ``connections`` has the order in which the connections last received data.
+    ``connections`` has all open connections, the one that has received no data for the longest time first. A
+    connection stays in it until its socket is closed. With TLS, that is when the client confirms the end of
+    the connection, or after 30 s.
     """
 
     def __init__(self, handler: asyncio.Protocol, connections: dict[_Connection, None]) -> None:
@@ -155,7 +165,7 @@ class _Connection(asyncio.Protocol):
         self._connections = connections
         self._transport: asyncio.Transport | None = None
         self._start = cast("asyncio.Task[Any]", asyncio.current_task())
-        """This task ends after the TLS handshake."""
+        """The task in which asyncio sets up this connection. It ends after the TLS handshake."""
         self._start.add_done_callback(self._started)
         connections[self] = None
 

@@ -44,7 +44,7 @@ class Hello(Struct, frozen=True):
 
 
 class Seconds:
-    """Wakes all streams once per second, so that they can share one message."""
+    """A shared clock that wakes all streams once per second, so that they can send the same message."""
 
     def __init__(self, interval: float = _INTERVAL) -> None:
         self._interval = interval
