@@ -106,7 +106,11 @@ def parse(text: str, source: str, warn: Callable[[str], None] = _ignore) -> Conf
 
 
 def _with_paths(struct: _S, folder: Path) -> _S:
-    """Return a struct whose relative paths are replaced by those of files in ``folder``."""
+    """Return a section of the configuration with its relative paths resolved against ``folder``.
+
+    A path stays relative if the file exists only in the working directory. So does a ``token_file`` that does
+    not exist in ``folder``.
+    """
     changes: dict[str, object] = {}
     for field in fields_of(type(struct)):
         value = getattr(struct, field.name)
@@ -121,7 +125,10 @@ def _with_paths(struct: _S, folder: Path) -> _S:
 
 
 def without_own_peer(config: Config) -> Config:
-    """Move the entry of this node from ``peers`` to ``node``: all hosts can have the same list."""
+    """Return the configuration with this node's own entry moved from ``peers`` to ``node``.
+
+    This lets all hosts use the same list of peers.
+    """
     own, node = _own_peer(config), config.node
     if own is None:
         return config
@@ -130,7 +137,10 @@ def without_own_peer(config: Config) -> Config:
 
 
 def _own_peer(config: Config) -> PeerConfig | None:
-    """Return the entry of this node in ``peers``: its id or its address is the same, and the other fits."""
+    """Return the entry in ``peers`` that describes this node, or None.
+
+    The entry must match ``node.id`` or ``node.raft``, and must match both if both are set.
+    """
     node = config.node
     address = same_address_key(node.raft) if node.raft else None
     for peer in config.peers:
@@ -211,7 +221,10 @@ def _check_system(node: NodeConfig, faults: Faults) -> None:
 
 
 def _check_once(seen: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:
-    """Report a value that another key has already. ``seen`` contains the first key of each value."""
+    """Report an error if the value ``key`` at ``path`` has already appeared at another path.
+
+    ``seen`` has the first path of each value, and is updated. ``text`` is the value as the error shows it.
+    """
     first = seen.setdefault(key, path)
     if first != path:
         faults.add(path, f"expected another {path.rpartition('.')[2]} than {first}, got {shown(text)} again")

@@ -1,4 +1,4 @@
-"""Parsers for the labels and links of alerts. They raise ConfigError, as those of ``types``."""
+"""Parses the labels and links of alerts. Each parser raises ConfigError if its text is not valid."""
 
 from __future__ import annotations
 
@@ -17,16 +17,16 @@ LINK: Final = "an http or https URL such as 'https://example.org/path', without 
 
 _NAME: Final = re.compile(r"(?!__)[a-zA-Z_][a-zA-Z0-9_]*")
 _SAFE: Final = ":/%+=,@[]?&();!*"
-"""The characters that stay in a link. Templates, JSON and Grafana give none of them a meaning."""
+"""The characters that are not percent-encoded in a link. They mean nothing to templates, JSON or Grafana."""
 _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity", "state", "term"}
 """The labels that distinguish the alerts of one cluster."""
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}
-"""The other labels that the rules read or set."""
+"""The labels besides ``_OF_ALERTS`` that the rules read or set."""
 OF_VERDICT: Final = {
     f"raft_{each}"
     for each in ("check", "peer", "member", "override", "title", "text", "step", "more", "resolution", "url")
 }
-"""The labels that the alerts read, and then remove."""
+"""The labels of the verdict's metrics, which the alert rules read and then remove."""
 
 
 def parse_target_label(text: str) -> str:
@@ -60,6 +60,6 @@ def parse_link(text: str) -> str:
 
 
 def dashboard_link(grafana_url: str) -> str:
-    """Return the address of Raft / Cluster. It keeps a query such as ``orgId=2``."""
+    """Return the URL of the dashboard "Raft / Cluster". It keeps a base URL's query, such as ``orgId=2``."""
     base, _, query = grafana_url.partition("?")
     return f"{base.removesuffix('/')}/d/raft-cluster?{query and f'{query}&'}from=now-1h"

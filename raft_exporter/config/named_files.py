@@ -1,4 +1,4 @@
-"""The files that a configuration names for reading."""
+"""Finds the files that a configuration names, but that this process can't read."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from raft_exporter.runtime.secret import place
 
 
 def unreadable_files(section: Struct, prefix: str = "") -> Iterator[tuple[str, str]]:
-    """Yield the key of each file that this process can't open, and the path with the reason."""
+    """Yield the key of each configured file that can't be opened, with a text that has its path and why."""
     for field in fields_of(type(section)):
         key, value = f"{prefix}{field.name}", getattr(section, field.name)
         if isinstance(value, Struct):

@@ -1,4 +1,8 @@
-"""Reads the profile of each system from ``profiles.yml``."""
+"""Reads the profile of each system from ``profiles.yml``.
+
+A profile has the system's traits, and its own words for the steps in notifications. With it, ``health`` can
+name a system's commands without knowing any system.
+"""
 
 from __future__ import annotations
 
@@ -21,7 +25,10 @@ _SEALS: Final = {True: "auto_unseal", False: "unseal_keys", None: ""}
 def profile_of(
     system: str | None, version: str = "", *, auto_unseal: bool | None = None, in_pod: bool = False
 ) -> Profile:
-    """Return the profile of a system. If its version or its seal is unknown, the words fit each one."""
+    """Return the profile of a system, adapted to its version, its kind of seal, and whether it runs in a pod.
+
+    If the version or the seal is unknown, the profile has texts that fit any version or seal.
+    """
     words = dict(_FILE.get(system or "", {}))
     for condition, more in words.pop("when", {}).items():
         if condition == _SEALS[auto_unseal] or () < _numbers(condition) <= _numbers(version):

@@ -16,7 +16,11 @@ _S = TypeVar("_S", bound=Struct)
 
 
 class Program(Struct, frozen=True):
-    """The description of a program. ``telemetry`` is how to add that source, or empty if it has none."""
+    """The description of a program that embeds hashicorp/raft, with its defaults for the section ``node``.
+
+    ``telemetry`` is the advice on how to add the program's telemetry as a source. It is empty if there is
+    none.
+    """
 
     name: Name
     title: Name
@@ -25,7 +29,7 @@ class Program(Struct, frozen=True):
 
     @property
     def names_members(self) -> bool:
-        """Whether its API reports the members. Otherwise, the configuration must name them."""
+        """Whether the program's API reports the members. Otherwise, the configuration must name them."""
         return self.node.api.fields.servers is not None
 
 
@@ -48,9 +52,9 @@ SYSTEM_NAMES: Final = tuple(sorted((*_ADAPTERS, *PROGRAMS)))
 
 
 def with_defaults(node: NodeConfig) -> NodeConfig:
-    """Return the configuration of a node with the defaults of its system.
+    """Return the section ``node`` with the defaults of its system filled in.
 
-    A URL without a path gets that of the description.
+    For a described program, an API URL without a path gets the path from the description.
     """
     if node.system in _ADAPTERS:
         return replace(node, system=None, api=replace(node.api, kind=node.api.kind or _ADAPTERS[node.system]))
@@ -63,7 +67,7 @@ def with_defaults(node: NodeConfig) -> NodeConfig:
 
 
 def _described_kind(api: ApiConfig) -> ApiKind | None:
-    """Return the kind that the keys of a description imply."""
+    """Return the ``kind`` of API that the keys ``fields`` or ``leader_gauge`` imply, or None."""
     if api.url is None:
         return None
     return "json" if api.fields != JsonFieldsConfig() else "prometheus" if api.leader_gauge else None

@@ -1,4 +1,7 @@
-"""What a reload never removes: a file that became empty or is cut off must not end authentication or TLS."""
+"""Keeps a reload from removing the settings that protect the sidecar, such as authentication and TLS.
+
+A configuration file can be empty or cut off by accident. Removing such a setting therefore needs a restart.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from raft_exporter.runtime.errors import ConfigError
 
 
 def protection(config: Config) -> Set[str]:
-    """Return the protecting settings that a reload could change, as far as they are in use."""
+    """Return the names of the protecting settings that are in use, and that a reload could change."""
     web, reports = config.web, config.reports
     return in_use(
         {
@@ -31,7 +34,10 @@ def in_use(settings: Mapping[str, object]) -> Set[str]:
 
 
 def check_kept(before: Set[str], after: Set[str], source: str = "") -> None:
-    """Raise ConfigError if a setting is missing ``after`` a reload. The message starts with ``source``."""
+    """Raise ConfigError if a setting that was in use ``before`` a reload is missing ``after`` it.
+
+    The message starts with ``source``.
+    """
     if missing := sorted(before - after):
         advice = (
             "a reload does not remove this, in case the file is damaged. To remove it, restart the sidecar"

@@ -1,4 +1,7 @@
-"""Reloads the configuration. A certificate or user that changes on disk needs no reload."""
+"""Reloads the configuration on request, and the web configuration whenever its files change.
+
+So a new certificate or user needs no explicit reload.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +27,10 @@ _CHECK_SECONDS: Final = 5.0
 
 
 class Reloads(Struct, frozen=True):
-    """Whether all files on disk are in use, and the Unix time of the latest successful reload."""
+    """The result of the reloads: whether all files on disk are in use, and when a reload last succeeded.
+
+    ``succeeded_at`` is a Unix time.
+    """
 
     successful: bool
     succeeded_at: float
@@ -38,6 +44,7 @@ class _Failure(Enum):
     NAMED_FILES = auto()
     """The configuration is the same, but a reload could not use a file that it names."""
     WATCHED_FILES = auto()
+    """A watched file, such as a certificate, has changed on disk, and can't be used."""
 
 
 class Reloader:

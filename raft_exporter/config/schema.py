@@ -24,7 +24,7 @@ from raft_exporter.runtime.unix_socket import SOCKET
 DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
 DEFAULT_LISTEN = ":19641"
 EARLIER_LISTEN = ":9641"
-"""The default of the first version. Its scrape jobs, probes and ``reports.url`` use it."""
+"""The default address of the first release. Scrape jobs, probes and ``reports.url`` from then use it."""
 _CHECK: Final = "the name of a health check or of its alert"
 
 
@@ -82,11 +82,11 @@ HAS_WRITE_PROBE: Final = frozenset({"vault", "openbao", "consul", "nomad"})
 """The systems whose API has a write that changes no data."""
 NO_WRITE_PROBE: Final = "the write probe works only with Vault, OpenBao, Consul and Nomad"
 ProbePort: TypeAlias = Literal["plain", System, "tcp"]
-"""What stands before hashicorp/raft's protocol on a Raft port. ``tcp`` is any other protocol."""
+"""The kind of a Raft port: plain hashicorp/raft, or a system's framing. ``tcp`` is any other protocol."""
 
 
 def _system(words: tuple[str, ...]) -> Notation:
-    """Return the notation of a system or another word. OpenBao counts as Vault."""
+    """Return the notation of a key whose value is one of ``words``. It reads ``openbao`` as ``vault``."""
     words = (*words, "openbao")
     expected = ", ".join(f"'{word}'" for word in words)
 
@@ -599,4 +599,4 @@ WITHOUT_EFFECT: Final = {
     "store.evidence_rows": "evidence stays in memory for 15 minutes",
     "store.evidence_age": "evidence stays in memory for 15 minutes",
 }
-"""Keys of earlier versions, which files may still contain, and what applies instead."""
+"""The keys of earlier versions that a file may still contain, each with what applies instead."""

@@ -108,7 +108,7 @@ class TlsServerConfig(Struct, frozen=True):
 
     @property
     def wanted(self) -> bool:
-        """Whether TLS is configured. The other keys have no effect without one of these."""
+        """Whether TLS is turned on: a certificate, a key, or a setting about client certificates is given."""
         files = (self.cert, self.cert_file, self.key, self.key_file, self.client_ca, self.client_ca_file)
         return any(files) or self.client_auth_type != "NoClientCert" or self.client_allowed_sans is not None
 

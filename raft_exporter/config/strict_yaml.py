@@ -34,7 +34,7 @@ MAX_FAULTS = 100
 
 _TOO_LARGE = "expected at most 1 MiB of YAML, got more"
 _LONGEST_WORD = 20
-"""Messages do not show a longer text in the place of a word, because it may be a secret."""
+"""The length up to which an error message quotes an invalid value. A longer value may be a secret."""
 
 Tree: TypeAlias = "str | list[Tree] | dict[str, Tree] | None"
 S = TypeVar("S", bound=msgspec.Struct)
@@ -99,7 +99,7 @@ class Faults:
         return len(self._lines) >= MAX_FAULTS
 
     def fatal(self, path: str, text: str) -> ConfigError:
-        """Add an error after which the source can't be read any further. Return all errors, to be raised."""
+        """Add an error that ends the reading. Return a ConfigError with all errors so far, to be raised."""
         self.add(path, text)
         return self._error()
 
@@ -255,9 +255,9 @@ class _Builder:
         return None
 
     def _text(self, event: yaml.ScalarEvent, path: str) -> str:
-        """Return a text. Raise ConfigError if it is not in quotes, but has invisible characters.
+        """Return the text of a scalar. Raise ConfigError if it is unquoted, and has an invisible character.
 
-        They look like the spaces of YAML's syntax, so the rest of the file would be misread.
+        Such a character looks like a space of YAML's syntax, so the rest of the file would be misread.
         """
         text: str = event.value
         if not event.style and (found := INVISIBLE.search(text)):

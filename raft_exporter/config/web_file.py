@@ -74,7 +74,7 @@ class RateLimitConfig(Struct, frozen=True):
     """The section ``rate_limit``. It applies to all requests together, including those of other sidecars."""
 
     interval: Annotated[float, Notation(durations.DURATION, parse_duration), Meta(ge=0.0, le=3600.0)] = 0.0
-    """The time per request. 0 means no limit."""
+    """The seconds after which one more request is allowed. 0 means no limit."""
     burst: Annotated[int, Meta(ge=0, le=1_000_000)] = 0
     """The number of requests that are accepted at once."""
 
@@ -85,7 +85,7 @@ class WebFile(Struct, frozen=True):
     tls_server_config: TlsServerConfig = TlsServerConfig()
     http_server_config: HttpServerConfig = HttpServerConfig()
     basic_auth_users: None = None
-    """``_users`` reads this section, because its keys are user names."""
+    """Only declares the key. ``_users`` reads this section, because its keys are user names."""
     rate_limit: RateLimitConfig = RateLimitConfig()
 
 
@@ -97,7 +97,10 @@ class WebSettings:
     """The TLS context of the server, or None without TLS."""
     requires_certificate: bool = False
     allowed_sans: frozenset[str] | None = None
-    """The Subject Alternative Names that ``san`` returns. A client certificate must have one of them."""
+    """The Subject Alternative Names of which a client certificate must have one, normalized by ``san``.
+
+    None allows any name.
+    """
     users: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     """The bcrypt hash of the password of each user."""
     headers: Mapping[str, str] = field(default_factory=dict)
@@ -109,7 +112,7 @@ class WebSettings:
 
     @property
     def protection(self) -> Set[str]:
-        """The settings that restrict clients, as far as they are in use."""
+        """The names of the settings in use that restrict clients. A reload must not remove them."""
         tls = self.context
         return in_use(
             {
@@ -139,7 +142,7 @@ def san(text: str) -> str:
 def load(path: Path) -> WebSettings:
     """Read a web configuration file and the files that it names. ConfigError has one line for each error.
 
-    No message contains a key, a hash, or a text in the place of one.
+    No error message contains a private key or a password hash, or a value that was given in place of one.
     """
     faults = _DiscreetFaults(str(path))
     before = state_of([path])
