@@ -75,7 +75,7 @@ def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:
 
 
 class _Page(Struct, frozen=True):
-    """Some events. They stay as the sidecar has sent them."""
+    """One response of ``/api/v1/events``. The events stay plain JSON objects, as the sidecar sent them."""
 
     entries: list[dict[str, Any]]
     latest: int

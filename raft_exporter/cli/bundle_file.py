@@ -1,4 +1,8 @@
-"""A file with everything that the sidecars of a cluster know, for a support ticket or a post-mortem."""
+"""Writes and reads a bundle: a tar file with everything that the sidecars of a cluster know.
+
+``bundle`` writes it for a support ticket or a post-mortem. ``report`` and ``rehearse`` read it. It has one
+folder for each sidecar.
+"""
 
 from __future__ import annotations
 
@@ -41,9 +45,9 @@ INDEX: Final = "bundle.json"
 
 _MIB: Final = 1 << 20
 MAX_FILE: Final = 64 * _MIB
-"""Bytes of one file that a command reads from a bundle."""
+"""The maximum size of one file that a command reads from a bundle, in bytes."""
 _MAX_READ: Final = 256 * _MIB
-"""Bytes of all files that a command reads."""
+"""The maximum size of all files together that a command reads from a bundle, in bytes."""
 _MAX_UNPACKED: Final = 4096 * _MIB
 _MAX_ENTRIES: Final = 10_000
 _MAX_FOLDER: Final = 200
@@ -52,7 +56,10 @@ _TAR_MAGIC: Final = slice(257, 262)
 
 
 class Index(Struct, frozen=True):
-    """When a bundle was written, and its folders in their order. A new archive of its files keeps neither."""
+    """The content of ``bundle.json``: when the bundle was written, and the order of its folders.
+
+    The archive itself loses both if a user unpacks the files, and packs them again.
+    """
 
     written_at: float
     folders: tuple[str, ...]
@@ -97,7 +104,7 @@ def write(path: Path, files: Mapping[str, Mapping[str, bytes]], at: float) -> No
 
 
 def _folders(members: Iterable[str]) -> tuple[str, ...]:
-    """Return a folder for each member. They also differ on a file system that ignores case."""
+    """Return a safe, unique folder name for each member, even on a file system that ignores case."""
     folders, used = [], {INDEX}
     for member in members:
         safe = "".join(char if char.isalnum() or char in "-_." else "_" for char in member)
@@ -121,7 +128,7 @@ def read(path: Path, names: Collection[str]) -> Iterator[File]:
 
 
 def read_evidence(path: Path) -> bytes:
-    """Return the evidence of the first sidecar of a bundle, or the content of any other file."""
+    """Return the evidence of the first sidecar in a bundle, or the whole file if it is not an archive."""
     try:
         with path.open("rb") as file:
             if not _is_archive(file.peek(_MIB)):
@@ -153,7 +160,10 @@ def _is_archive(start: bytes) -> bool:
 
 
 class _Unpacked:
-    """Reads a file that can be compressed, up to a limit. Its end verifies the checksum."""
+    """Reads a file, and decompresses it if necessary. OverflowError if the result is too large.
+
+    Reading up to the end verifies the checksum of a compressed file.
+    """
 
     def __init__(self, file: io.BufferedReader) -> None:
         start = file.peek(6)

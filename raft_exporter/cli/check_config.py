@@ -27,7 +27,7 @@ from raft_exporter.web.access import token_from
 
 _S = TypeVar("_S", bound=Struct)
 _MAX_MEMBERS = 256
-"""More are only a warning, because earlier releases accept them."""
+"""The supported number of ``peers``. More cause only a warning, because earlier releases accept them."""
 
 
 @click.command("check-config", epilog="Example: raft-exporter check-config raft-exporter.yml")
@@ -54,7 +54,11 @@ def _warn(text: str) -> None:
 
 
 def _on_this_host(section: _S, place: str) -> _S:
-    """Return a section without the files whose folder does not exist, and warn about each."""
+    """Return a section without the files whose folder does not exist on this host, and warn about each.
+
+    ``place`` is the beginning of the warning: the name of the configuration file, and the path of the
+    section.
+    """
     changes: dict[str, object] = {}
     for field in fields_of(type(section)):
         value = getattr(section, field.name)
@@ -62,7 +66,8 @@ def _on_this_host(section: _S, place: str) -> _S:
             changes[field.name] = _on_this_host(value, f"{place}{field.name}.")
         elif isinstance(value, str) and value != field.default and FILE in unwrap(field.type)[1]:
             folder = Path(value).parent
-            # A relative path can be a secret in the place of its file.
+            # Check only absolute paths: the warning shows the path, and a relative one may be a secret that
+            # was pasted in place of its file.
             if folder.is_absolute() and _is_missing(folder):
                 _warn(one_line(f"{place}{field.name}: the folder {folder} does not exist"))
                 changes[field.name] = None

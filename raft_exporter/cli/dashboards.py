@@ -17,7 +17,7 @@ DashboardFormat: TypeAlias = Literal["grafana", "kubernetes"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.dashboards.yml"
 _LABELS: Final = {"grafana_dashboard": "1"}
-"""By this label, Grafana's Helm charts (and kube-prometheus-stack) find dashboards."""
+"""The label by which Grafana's Helm charts, and kube-prometheus-stack, find dashboards in ConfigMaps."""
 
 
 @click.command(epilog="Example: raft-exporter dashboards --to /etc/raft-exporter/grafana")

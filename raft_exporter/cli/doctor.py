@@ -100,7 +100,11 @@ def _read(file: BinaryIO) -> ServerLog:
 
 
 def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]) -> HostService:
-    """A sidecar that starts beside a stopped server does not know its system. The host may have only one."""
+    """Return the service of the sidecar's server on this host.
+
+    A sidecar that has started beside a stopped server does not know its system. If the host has only one
+    known server, or only one that does not listen, that must be the one.
+    """
     if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
         found = known_services(system)
         found = [each for each in found if not (each.process and each.process.listens)] or found
@@ -112,7 +116,7 @@ def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequ
 def _without_sidecar(
     sidecars: SidecarChoice, unit: str | None, log: ServerLog | None, *, no_log: bool, is_brief: bool
 ) -> Iterator[Section]:
-    """Yield the parts about each server on this host."""
+    """Yield the sections about each server on this host, for the case that the sidecar does not answer."""
     services = []
     if sidecars.url is None or is_on_host(sidecars.url):
         services = [find_service("", unit)] if unit else known_services(sidecars.system)
@@ -129,7 +133,10 @@ def _without_sidecar(
 
 
 def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bool) -> Section:
-    """Return how to get the log if it is not here. One container can't read the log of another."""
+    """Return how to get the server log if ``doctor`` can't read it here. Otherwise, the section is empty.
+
+    The server may be on another host. In a pod, one container can't read the log of another.
+    """
     if not is_here:
         return [
             for_system(f"To see the server log, run raft-exporter doctor on {server.host}.", client.system)

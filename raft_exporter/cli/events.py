@@ -23,10 +23,10 @@ _INTERVAL: Final = 1.0
 
 
 class Follower:
-    """Fetches new events, and detects when the sidecar restarted with an empty event log.
+    """Fetches new events, and detects when the sidecar has restarted with an empty event log.
 
-    Event ids start at 1 again when a sidecar without a database restarts. Each request therefore includes the
-    last known event. If another event has its id, the sidecar has restarted.
+    Event ids start at 1 again when a sidecar without a database restarts. So each request also asks for the
+    last known event. If a different event has that id, the sidecar has restarted.
     """
 
     def __init__(self, client: SidecarClient, peer: str | None) -> None:

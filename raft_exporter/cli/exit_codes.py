@@ -15,7 +15,10 @@ _P = ParamSpec("_P")
 
 
 def reported(command: Callable[_P, None], failure: int = 1) -> Callable[_P, None]:
-    """Print a RaftExporterError with its notes. Exit with 2 for a ConfigError, else with ``failure``."""
+    """Return ``command``, wrapped so that it prints a RaftExporterError without a traceback, and exits.
+
+    The exit code is 2 for a ConfigError, 130 for Ctrl-C, and otherwise ``failure``.
+    """
 
     @functools.wraps(command)
     def run(*args: _P.args, **kwargs: _P.kwargs) -> None:

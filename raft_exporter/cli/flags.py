@@ -41,7 +41,10 @@ _NOT_READ: Final = {
 }
 """Variables of the systems' own tools that the sidecar does not read, with the alternative."""
 _SEPARATOR: Final = re.compile(r"[\s,]+(?=[^\s,]*[=:])")
-"""Separates the values in the text of one flag. A path can contain spaces, so another value must follow."""
+"""Matches the separator between several values in the text of one flag: commas or white space.
+
+A path can contain spaces too. So they count only if another value follows, which has ``=`` or ``:``.
+"""
 
 RunFlags: TypeAlias = Mapping[str, str | bool | tuple[str, ...] | None]
 """Values by parameter name. A flag that is missing, None or an empty tuple was not given."""

@@ -43,10 +43,12 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         word = headline(found.status, found.checks, found.confirming)
         show(OK if word == MUTED else word)  # scripts read this line, and know no such word
         is_terminal = sys.stdout.isatty()
+        # A script can also compare the whole output with "ok", so a healthy cluster prints nothing else.
         is_bare = (
             found.effect == Effect.HEALTHY and not is_terminal
         )  # they can also compare all output with ok
-        # For people, the effect would be a second verdict. Each problem's text begins with its effect.
+        # In a terminal, the effect would look like a second verdict. Each problem's text begins with its
+        # effect anyway.
         if not is_bare and not is_terminal:
             Terminal().show(EffectLine(found))
         Terminal().show(

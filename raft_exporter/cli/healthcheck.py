@@ -22,7 +22,10 @@ from raft_exporter.runtime.unix_socket import LOCAL_URL, connect, local_url, sid
 _PATH: Final = "/-/healthy"
 _TIMEOUT: Final = 2.0
 _HEALTHY: Final = {200, 401, 429}
-"""A sidecar that rejects a request for missing credentials or a rate limit responds, so it is healthy."""
+"""The HTTP statuses that count as healthy.
+
+A sidecar that rejects a request for missing credentials or a rate limit still responds.
+"""
 
 
 def _base_url(_: click.Context, __: click.Parameter, text: str) -> SplitResult:
@@ -67,7 +70,10 @@ def healthcheck(url: SplitResult) -> None:
 
 
 def _request(url: SplitResult) -> str | None:
-    """Send a request and return what is wrong with the response; OSError or HTTPException without one."""
+    """Send a request, and return what is wrong with the response, or None if the sidecar is healthy.
+
+    OSError or HTTPException if there is no response.
+    """
     host = url.hostname or ""
     if url.scheme == "unix":
         over_socket = http.client.HTTPConnection("localhost")
@@ -79,8 +85,8 @@ def _request(url: SplitResult) -> str | None:
     try:
         return _check_status(connection, url.path)
     except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError, BrokenPipeError):
-        # The server requires a client certificate: asyncio then closes the connection without an alert.
-        # The event loop has to run for that.
+        # The server requires a client certificate, and asyncio then closes the connection without a TLS
+        # alert. Only a running event loop does that, so the sidecar is healthy.
         return None
     except ssl.SSLError as error:
         if "_ALERT_" in (error.reason or ""):

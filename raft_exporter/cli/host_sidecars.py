@@ -17,7 +17,7 @@ from raft_exporter.runtime.units import PLAIN, Unit, units
 from raft_exporter.web.client import SidecarClient
 
 USUAL_PORTS: Final[Sequence[int]] = range(19641, 19741)
-"""Each sidecar of ``setup`` gets the first one that is free."""
+"""The ports for sidecars. ``setup`` gives each new sidecar the first one that is free."""
 _LAST: Final = 1 << 16
 
 
@@ -54,7 +54,10 @@ def host_sidecars() -> list[HostSidecar]:
 
 
 def _at_usual_ports(sidecars: Sequence[HostSidecar]) -> list[HostSidecar]:
-    """Find the sidecars by their systems, for a user who may not open their configurations and sockets."""
+    """Return the sidecars with URLs on loopback, found by asking the usual ports for their systems.
+
+    This is for a user who may open neither the sidecars' configurations nor their sockets.
+    """
     ports = {}
     for port in USUAL_PORTS[: len(sidecars)]:
         with suppress(ClientError):

@@ -30,7 +30,7 @@ from raft_exporter.web.client import SidecarClient
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 _RESERVED_WITHIN: Final = 10.0
-"""Seconds that the sidecars get for the reservation, however short the wait is."""
+"""Seconds that the sidecars get to agree on the reservation, even if ``--wait`` is shorter."""
 _INTERVAL: Final = 0.25
 
 _whole_host_option: Final = click.option(
@@ -39,7 +39,7 @@ _whole_host_option: Final = click.option(
 
 
 class _Turn(NamedTuple):
-    """The override with which a member waits for its restart. ``is_own``: this command has set it."""
+    """The override with which a member waits for its restart. ``is_own``: whether this command has set it."""
 
     client: SidecarClient
     peer: str
@@ -101,14 +101,18 @@ def start(
         clients = {chosen: sidecars.all()[chosen]}
 
     def agreeing() -> ServersBySystem:
-        """Return the servers that only agree. Unless they restart, a maintenance would not end by itself."""
+        """Return the servers of other systems on the same host, which must allow the restart too.
+
+        They get no maintenance, because they may not restart, and it would then not end by itself.
+        """
         servers = restarts_of(sidecars, [member])[member]
         return {system: each for system, each in servers.items() if system and system not in clients}
 
     began = time.monotonic()
     turns: dict[str, _Turn] = {}
     with ExitStack() as undo:
-        # One after the other, in the same order on each host. Otherwise, two hosts could wait for each other.
+        # Reserve one system after the other, in the same order on each host. Otherwise, two hosts could each
+        # hold one reservation, and wait for the other.
         for system, client in clients.items():
             left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
             turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
@@ -155,7 +159,8 @@ def _end(client: SidecarClient, system: str, member: str, reason: str | None, au
     advice = client.restart_advice(member)
     override, name = _override_of(client, advice.id), named(advice, system)
     if override is None and system:
-        show(f"{name} is not in maintenance")  # it ends by itself, and not at the same time for each system
+        # This is no error: each system's maintenance ends by itself, and not all at the same time.
+        show(f"{name} is not in maintenance")
     elif override is not None and override.until_online is False:
         show(f"{name} is not in maintenance. Its override by {override.author} stays.")
     else:
@@ -172,7 +177,11 @@ def _whole_host(sidecars: SidecarChoice, member: str) -> dict[str, SidecarClient
 def _queue(
     client: SidecarClient, member: str, seconds: float, undo: ExitStack, *, author: str, reason: str
 ) -> _Turn:
-    """Mute a member for some seconds, which also asks for its turn. ``undo`` takes that back."""
+    """Start the maintenance of a member: set the override that mutes it and asks for the reservation.
+
+    An existing override that lasts at least ``seconds`` is used instead. ``undo`` gets a callback that takes
+    the new override back.
+    """
     peer = client.restart_advice(member).id
     previous = _override_of(client, peer)
     if previous is not None and previous.expires_in_seconds >= seconds:
@@ -225,7 +234,10 @@ def _wait_for_turns(
 
 
 def _is_pending(advice: RestartAdvice) -> bool:
-    """Return whether only the reservation is missing. Not each sidecar makes one."""
+    """Return whether a restart is safe, and only its reservation is missing.
+
+    A sidecar that makes no reservations, as without reports, never counts as pending.
+    """
     return advice.safe and advice.reserved is False
 
 
@@ -234,9 +246,10 @@ def _override_of(client: SidecarClient, peer: str) -> ActiveOverride | None:
 
 
 def _is_active(client: SidecarClient, peer: str, own: ActiveOverride | None, texts: tuple[str, str]) -> bool:
-    """Return whether the override of this command is still the active one.
+    """Return whether the override that this command has set is still the member's active one.
 
-    ``own`` is None if its request had no answer. Its author and reason, ``texts``, then identify it.
+    ``own`` is None if the request that set it got no answer. ``texts``, its author and reason, then identify
+    it.
     """
     active = _override_of(client, peer)
     if active is None:
@@ -247,7 +260,10 @@ def _is_active(client: SidecarClient, peer: str, own: ActiveOverride | None, tex
 def _restore(
     client: SidecarClient, peer: str, previous: ActiveOverride | None, waited: float, author: str
 ) -> None:
-    """Put back the override that the maintenance replaced, or clear that of the maintenance."""
+    """Put back the ``previous`` override that the maintenance has replaced, for the time that it has left.
+
+    If there was none, or it has expired after ``waited`` seconds, just clear the maintenance.
+    """
     if previous is None or previous.expires_in_seconds <= waited:
         client.clear_override(peer, author, "not safe in time")
         return
@@ -273,5 +289,6 @@ def _interrupt_on_signals() -> None:
         raise KeyboardInterrupt
 
     for number in _STOP_SIGNALS:
-        if signal.getsignal(number) is not signal.SIG_IGN:  # nohup
+        # A signal that is already ignored, as under nohup, stays ignored.
+        if signal.getsignal(number) is not signal.SIG_IGN:
             signal.signal(number, interrupt)

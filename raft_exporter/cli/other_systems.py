@@ -1,4 +1,4 @@
-"""What a command adds about the other systems on its host."""
+"""The lines that a command adds if its host runs the sidecars of several systems."""
 
 from __future__ import annotations
 

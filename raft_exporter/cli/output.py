@@ -1,4 +1,4 @@
-"""The output of commands. Texts of users, such as ids and reasons, stay text.
+"""Prints the output of commands. Control characters in texts such as ids and reasons are escaped.
 
 Tables are printed with :class:`raft_exporter.cli.terminal.Terminal`.
 """
@@ -21,7 +21,10 @@ _F = TypeVar("_F", bound=Callable[..., Any])
 
 
 def json_option(variable: str, description: str = "Print one JSON object.") -> Callable[[_F], _F]:
-    """Return the option ``--json``. Its parameter ``as_json`` also gives it the variable ``..._AS_JSON``."""
+    """Return the option ``--json``, which the environment variable ``variable`` can also set.
+
+    Its parameter is named ``as_json``, so click also accepts the variable that ends in ``_AS_JSON``.
+    """
     return click.option("--json", "as_json", envvar=variable, is_flag=True, help=description)
 
 

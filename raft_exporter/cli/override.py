@@ -22,7 +22,7 @@ from raft_exporter.views.times import duration, local_time
 from raft_exporter.web.client import SidecarClient
 
 _EXCHANGE_SECONDS: Final = 3.0
-"""The time in which the other sidecars receive an override."""
+"""Seconds to wait at most until the other sidecars have received an override."""
 _INTERVAL: Final = 0.5
 
 _SHARE: Final = "set the same web.token_file, of 16 characters or more, at all sidecars to share it"
@@ -99,7 +99,10 @@ def _warn_not_stored(error: str) -> None:
 def describe_sharing(
     client: SidecarClient, override: ActiveOverride, patience: float = _EXCHANGE_SECONDS
 ) -> tuple[bool, str]:
-    """Wait until the other sidecars have received an override. Return whether all have it, and a sentence."""
+    """Wait up to ``patience`` seconds until the other sidecars have received an override.
+
+    Return whether all sidecars that answer have it, and a sentence that says where it is active.
+    """
     asked = client.sidecars()
     asked.pop(override.node, None)
     having, end = [override.node], time.monotonic() + patience
@@ -119,7 +122,7 @@ def describe_sharing(
 
 
 def _wrong_clocks(client: SidecarClient, names: list[str]) -> str:
-    """Return how the clocks of these members differ from that of the sidecar, or an empty text."""
+    """Return a text about those of the members ``names`` whose clocks differ from the sidecar's, or ""."""
     wanted, found = {f"clock of {name}" for name in names}, []
     with suppress(ClientError):
         found = [f"the {each.name} is {each.text}" for each in client.checkup().checks if each.name in wanted]

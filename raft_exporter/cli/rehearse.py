@@ -37,7 +37,7 @@ from raft_exporter.views.times import UNKNOWN, duration, local_time
 from raft_exporter.web.client import SidecarClient
 
 _MAX_DELAYS: Final = 6
-"""Detection delays that are shown for one member."""
+"""How many detection delays the summary shows for one member."""
 
 
 def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -> dict[str, float]:
@@ -147,7 +147,7 @@ def _ids(recorded: Replay, name: str) -> list[str]:
 
 
 def _unused_blocks(stored: StoredEvidence | None) -> dict[str, int]:
-    """Return the blocks of a database that can't be used, and warn about them."""
+    """Return how many blocks of stored evidence are damaged or follow a gap, and warn if there are any."""
     damaged, cut_off = (0, 0) if stored is None else (stored.damaged, stored.cut_off)
     if damaged or cut_off:
         show(f"raft-exporter: warning: not used: {damaged} damaged blocks, {cut_off} after a gap", err=True)

@@ -65,15 +65,15 @@ class Replay:
         self.at = 0.0
         """Observed time of the latest record. It continues from one recording to the next."""
         self.ends: list[float] = []
-        """The observed time at which each recording but the last has ended."""
+        """The observed times at which one recording ended and the next one followed, as after a restart."""
         self.policies: list[Thresholds] = []
-        """The different thresholds at the beginning of a recording."""
+        """The distinct thresholds with which the recordings began."""
         self._offset = 0.0
         self.changes: list[VerdictChange] = []
         self.members: dict[str, MemberView] = {}
         """Each member that has occurred, with its latest name, by id."""
         self.began = self.ended = 0.0
-        """Unix times of the first record and of the last judgement."""
+        """The Unix times of the first record, and of the last run of the failure detector."""
         self._settings = settings
         self._state: ClusterState | None = None
         self._restored: set[str] = set()
@@ -164,7 +164,7 @@ class Summary:
     """The detected states of one member; times in seconds."""
 
     flips: int = 0
-    """State changes, except from or to unknown."""
+    """The number of state changes, without those from or to ``unknown``."""
     detected_after: list[float | None] = field(default_factory=list)
     """For each change to offline the time since the last contact; None if there was no contact."""
     offline_seconds: float = 0.0
@@ -194,7 +194,10 @@ def summaries(replayed: Replay) -> dict[str, Summary]:
 
 
 class Changes(Struct, frozen=True):
-    """The changes of one member at one time with both thresholds; None for no change."""
+    """The state change of one member at one time, with the ``recorded`` and with the ``other`` thresholds.
+
+    A field is None if those thresholds caused no change at that time.
+    """
 
     wall: float
     peer: str

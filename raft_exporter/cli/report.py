@@ -66,7 +66,7 @@ def report(file: Path, seconds: float, *, all_events: bool) -> None:
 
 
 def _load(file: Path) -> _Bundle:
-    """Read a bundle, also if somebody has packed its files again."""
+    """Read a bundle, even if its files were unpacked and packed again."""
     found: dict[PurePosixPath, _Sidecar] = {}
     known: dict[str, str] = {}
     index, changed_at, fault = None, 0.0, None
@@ -91,7 +91,8 @@ def _load(file: Path) -> _Bundle:
                 sidecar.view = replace(view, members=(), reporters=())
                 sidecar.name = sidecar.view.node.id or sidecar.name
         except StoreError as error:
-            fault = fault or error  # the checksum at the end can show a better cause
+            # Keep reading: the checksum at the end may show that the real cause is a damaged archive.
+            fault = fault or error
     if fault is not None:
         raise fault
     if not (places := {folder.parent for folder, each in found.items() if each.events is not None}):

@@ -27,7 +27,7 @@ from raft_exporter.views.member_lookup import (
 from raft_exporter.web.client import SidecarClient
 
 THIS_NODE: Final = ""
-"""The name that the API uses for the node of the sidecar."""
+"""The empty name, which stands for the sidecar's own node in the API."""
 
 _UNCERTAIN: Final = (
     "The addresses do not show whether the restart stops this server. "
@@ -35,14 +35,14 @@ _UNCERTAIN: Final = (
 )
 
 _Named: TypeAlias = Mapping[str, tuple[str, Sequence[MemberView]]]
-"""For each system that knows a name: that name, and the members that it fits."""
+"""For each system in which a name fits a member: that name, and the members that it fits."""
 
 
 class RestartedServer(NamedTuple):
     """The server of one system that a restart stops.
 
-    ``peers`` has its name or id. If the addresses do not show which member it is, ``is_certain`` is False,
-    and ``peers`` has each member that it can be.
+    ``peers`` has the name or id of that member. If the addresses do not show which member is on the host,
+    ``is_certain`` is False, and ``peers`` has each member that it could be.
     """
 
     client: SidecarClient
@@ -50,7 +50,7 @@ class RestartedServer(NamedTuple):
     is_certain: bool = True
 
     def advice(self) -> RestartAdvice:
-        """Return the advice of its sidecar. The restart is safe only if it is safe for each of ``peers``."""
+        """Return the restart advice. The restart is safe only if it is safe for each of ``peers``."""
         answers = [self.client.restart_advice(peer) for peer in self.peers]
         if refusal := next((each for each in answers if not each.safe), None):
             reasons = [for_system(each, self.client.system) for each in refusal.reasons]
@@ -65,10 +65,10 @@ ServersBySystem: TypeAlias = dict[str, RestartedServer]
 
 
 def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, ServersBySystem]:
-    """Return the servers that the restart of each name stops.
+    """Return, for each of the ``names``, the servers that its restart stops.
 
-    ClientError if a sidecar of this host does not know its members, because any of them can be affected.
-    Call it again for each attempt, so that a sidecar counts as soon as it has started.
+    ClientError if a sidecar of this host does not know its members, because the restart could affect any of
+    them. Call this function again for each attempt, so that a sidecar counts as soon as it has started.
     """
     if not sidecars.candidates or THIS_NODE in names:
         clients = sidecars.all().items()
@@ -91,7 +91,7 @@ def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Serv
 
 
 def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, ServersBySystem]:
-    """Return the same for each member of the first system, by its id."""
+    """Return, for the id of each member of the first system, the servers that its restart stops."""
     clients = sidecars.all()
     views = _views(clients)
     system, view = next(iter(views.items()))
@@ -112,7 +112,10 @@ def _views(clients: Mapping[str, SidecarClient]) -> dict[str, ClusterView]:
 
 
 def _is_name_with_region(name: str, system: str, view: ClusterView) -> bool:
-    """Return whether an exact name is Nomad's, such as n2.global. Any other name can be that of the host."""
+    """Return whether a name is a Nomad server's name with its region, such as n2.global.
+
+    Such a name means only that server. Any other name can also mean the whole host.
+    """
     is_address = any(has_address(each, name) for each in view.members)
     return (view.node.system or system) == "nomad" and "." in name and not is_address
 
@@ -120,9 +123,10 @@ def _is_name_with_region(name: str, system: str, view: ClusterView) -> bool:
 def _with_other_systems(
     clients: Mapping[str, SidecarClient], views: Mapping[str, ClusterView], named: _Named
 ) -> ServersBySystem:
-    """Return the named servers, and after them those of the other systems on the same host.
+    """Return the ``named`` servers, followed by the servers of the other systems on the same host.
 
-    The anchors of a system are the members that the name fits in the other systems. They locate the host.
+    The members that the name fits are the "anchors": their addresses show which host is meant.
+    UnknownMemberError if the name means different hosts in different systems.
     """
     restart = {system: RestartedServer(clients[system], [name]) for system, (name, _) in named.items()}
     for system, view in views.items():

@@ -157,7 +157,7 @@ def _warn(text: str) -> None:
 
 
 def _use_one_heap() -> None:
-    """Let all threads share one heap. By default, glibc keeps one with unused memory for each."""
+    """Let all threads share one heap, to save memory. By default, glibc keeps a heap for each thread."""
     with contextlib.suppress(AttributeError):  # other C libraries have no such option
         ctypes.CDLL(None).mallopt(_M_ARENA_MAX, 1)
 

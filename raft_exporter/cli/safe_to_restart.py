@@ -26,11 +26,14 @@ from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.times import duration
 
 _CONFIRMED_AFTER: Final = 2.0
-"""Seconds for which it must be safe: a member that has just stopped is not detected immediately."""
+"""Seconds for which a restart must stay safe before the command says yes.
+
+A member that has just stopped is not detected immediately.
+"""
 
 _INTERVAL: Final = 0.5
 _REPEAT: Final = 60.0
-"""Seconds after which the wait is reported again."""
+"""Seconds after which the command prints again what it is waiting for, if that has not changed."""
 
 
 @click.command(epilog="Example: raft-exporter safe-to-restart n2 --wait 10m")
@@ -86,7 +89,7 @@ def are_safe(advice: Iterable[RestartAdvice]) -> bool:
 
 
 def described(advice: Mapping[str, RestartAdvice]) -> Iterator[Paragraph]:
-    """Yield the lines of the advice of each system. A yes is not shown beside a no."""
+    """Yield the lines with the advice of each system. If any system refuses, only the refusals are shown."""
     refusals = {system: each for system, each in advice.items() if not each.safe}
     for system, each in (refusals or advice).items():
         yield from map(Paragraph, _lines(replace(each, name=named(each, system))))
@@ -113,9 +116,10 @@ def _lines(advice: RestartAdvice) -> list[str]:
 
 
 def next_advice(restarts: Mapping[str, ServersBySystem]) -> dict[str, RestartAdvice]:
-    """Return the advice of each system for the member to restart next.
+    """Choose the member to restart next, and return the advice of each system for that member.
 
-    Its id is the member's name in ``restarts``, so that a script finds it in its list.
+    A leader that blocks the writes comes first, and any other leader comes last. The ``id`` in each advice is
+    the member's key in ``restarts``, so that a script finds it in its own list.
     """
     advice = [
         {system: replace(server.advice(), id=name) for system, server in servers.items()}
@@ -132,9 +136,10 @@ def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
 
 
 def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:
-    """Return the advice of each system when all were safe for a while, or after ``patience`` seconds.
+    """Call ``ask`` until the restart has been safe for ``_CONFIRMED_AFTER`` seconds, and return its advice.
 
-    Meanwhile, print what it waits for to standard error.
+    After ``patience`` seconds, return a refusal instead. Meanwhile, print to standard error what the command
+    is waiting for.
     """
     began = time.monotonic()
     chosen: list[str] = []

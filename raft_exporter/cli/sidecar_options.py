@@ -42,14 +42,20 @@ def with_client(command: Callable[..., None]) -> Callable[..., None]:
 
 
 class SidecarChoice:
-    """The sidecars that a command can ask. ``url`` and ``system`` are None without their options."""
+    """The sidecars that a command can ask, and the choice among them.
+
+    ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None.
+    """
 
     def __init__(self, url: str | None, system: str | None, tls: TlsConfig) -> None:
         self.url, self.system, self.tls = url, system, tls
         self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
-        """Without an instance of the template unit, commands use the default socket or port."""
+        """The sidecars of this host, if any of them is an instance of the template unit.
+
+        Otherwise, the list is empty, and commands use the default socket or port.
+        """
 
     @functools.cached_property
     def candidates(self) -> dict[str, SidecarClient]:
@@ -57,7 +63,10 @@ class SidecarChoice:
         return {} if self.url or self.system or len(self._on_host) < 2 else self._by_system()
 
     def one(self, member: str = "") -> SidecarClient:
-        """Return the chosen sidecar, by default that of ``system_of(member)``. Name the others."""
+        """Return the sidecar to ask: the one that an option selects, or else that of ``system_of(member)``.
+
+        If the host has other sidecars, a note on standard error names them.
+        """
         if self.system:
             return self._of_system(self.system)
         first = next((each for each in self._on_host if each.port is not None), None)
@@ -70,10 +79,10 @@ class SidecarChoice:
         return client
 
     def system_of(self, member: str) -> str:
-        """Return the system that gets the overrides of a member. Empty without :attr:`candidates`.
+        """Return the system whose sidecar gets an override of ``member``. Empty without :attr:`candidates`.
 
-        It is the only system with exactly this name. Otherwise, it is the first one that the name fits, or
-        whose sidecar can't list its members.
+        If exactly one system has a member with exactly this name or id, that is the one. Otherwise, it is the
+        first system in which the name fits a member, or whose sidecar can't list its members.
         """
         members = {system: _members_of(each) for system, each in self.candidates.items()} if member else {}
         fitting = [system for system, known in members.items() if not known or find_members(known, member)]
@@ -85,9 +94,10 @@ class SidecarChoice:
         return next(iter(fitting or self.candidates), "")
 
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
-        """Return all sidecars of this host, by the name of their system. A single one has an empty name.
+        """Return the sidecars to ask, by the name of their system. A single sidecar has an empty name.
 
-        ``with_copies``: also on a host that has only copies of the unit, and no instance of the template.
+        Normally, a host counts as having several only if one is an instance of the template unit. With
+        ``with_copies``, copies of the plain unit count too.
         """
         if with_copies and len(self._all) > 1:
             return self._by_system()
@@ -104,7 +114,11 @@ class SidecarChoice:
         return clients
 
     def _of_system(self, system: str) -> SidecarClient:
-        """The option also works on a host with one sidecar, because an advice can come from another host."""
+        """Return the sidecar that ``--system`` selects. ClientError if this host has none for that system.
+
+        The option also works on a host with only one sidecar, because the user may have copied the command
+        from the advice of another host.
+        """
         if self._on_host or len(self._all) > 1:
             clients = self._by_system()
         else:

@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cli.site_options import Site
 
 GROUPING: Final = "(cluster, namespace"
-"""The beginning of each list of labels in a shipped query."""
+"""The text with which each grouping clause in the shipped dashboards' queries begins."""
 
 RUNBOOK_LINK: Final = "${sidecar:raw}/page/runbook.html"
 """The address of the runbook in the shipped dashboards."""

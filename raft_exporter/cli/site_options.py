@@ -48,7 +48,7 @@ def checked(read: Callable[[str], str]) -> Callable[[click.Context, click.Parame
 
 class _Selector(click.types.StringParamType):
     def split_envvar_value(self, rv: str) -> list[str]:
-        """A selector can contain spaces."""
+        """Return the variable's value as one selector. Unlike click, do not split it at spaces."""
         return [rv]
 
 

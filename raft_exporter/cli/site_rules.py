@@ -18,7 +18,7 @@ RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
 _PART: Final = re.compile(
     r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
 )
-"""A list of labels, or a metric of a target."""
+"""Matches what a site changes in an expression: a list of cluster labels, or a scraped metric's name."""
 _ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
 """The part of an expression that reads an alert."""
 
@@ -34,7 +34,7 @@ def _place(site: Site) -> str:
 
 PLACE: Final = _place(Site())
 EXTERNAL: Final = "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}"
-"""The external label ``cluster`` of Prometheus, before the name of the cluster."""
+"""The template that puts Prometheus' external label ``cluster`` before the cluster's name, if it differs."""
 
 
 def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
@@ -47,7 +47,9 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
             if site.without_inhibition:
                 add_exceptions(rule)
             rule["expr"] = _expression(rule["expr"], site)
-            if site.without_inhibition:  # _expression would take its label for a metric
+            # This must come after ``_expression``, which would mistake the label ``raft_part_of`` for a
+            # metric.
+            if site.without_inhibition:
                 leave_out_parts(rule)
             if "alert" in rule:
                 _adapt_to_engine(rule, engine)
@@ -96,10 +98,11 @@ def _adapt_to_site(rule: dict[str, Any], site: Site) -> None:
 
 
 def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
-    """Add a label that distinguishes alerts, where the target has none.
+    """Give the alerts of a rule the label ``name`` with ``value``, unless the target already has that label.
 
-    A target that has the same value is marked. So no two alerts become equal, and a rule that reads its own
-    alert can restore the labels of the target.
+    The label is one that distinguishes alerts, such as ``cluster``. If a target has the very same value, its
+    alert gets the extra label ``raft_target_NAME``. So two alerts never become equal, and a rule that reads
+    its own alert can restore the target's labels.
     """
     mark, text = f"raft_target_{name}", _quoted(value)
     rule["labels"][name] = f"{{{{or $labels.{name} {text}}}}}"
@@ -113,9 +116,10 @@ def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
 
 
 def _query_the_texts(rule: dict[str, Any], site: Site) -> None:
-    """Take the texts out of the result, and let the annotations query them.
+    """Remove the text labels from a rule's result, and let its annotations query them instead.
 
-    vmalert 1.97 to 1.140 can't remove a label. Each new text would be a new alert.
+    This is for vmalert 1.97 to 1.140, which can't remove a label from an alert. Each new text would otherwise
+    be a new alert.
     """
     rule["expr"] = f"max without ({', '.join(TEXT_LABELS)}) (\n{textwrap.indent(rule['expr'], '  ')})\n"
     metric, names, matchers = "raft_cluster_witness", list(site.identity), [site.selector.replace("%", "%%")]

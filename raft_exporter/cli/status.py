@@ -25,7 +25,7 @@ from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched, unansw
 from raft_exporter.web.client import SidecarClient
 
 _PIPE_WIDTH: Final = 1000
-"""Columns in which each member and each sentence has one line."""
+"""The width of the output in a pipe: so wide that each member and each sentence stays on one line."""
 _STOP_SIGNALS: Final = {signal.SIGINT, signal.SIGTERM}
 _BLOCKED_SIGNALS: Final = {signal.SIGWINCH, *_STOP_SIGNALS}
 """Signals that are blocked while rich draws, because rich can swallow a KeyboardInterrupt."""
@@ -83,7 +83,7 @@ def status(
 
 
 def _cluster(client: SidecarClient) -> ClusterView:
-    """Return the state of the cluster. If no sidecar runs, the error also names the first look."""
+    """Return the state of the cluster. If no sidecar answers, the error also suggests ``--node``."""
     try:
         return client.cluster()
     except ClientError as error:

@@ -1,4 +1,4 @@
-"""The terminal, for tables and colours. Texts of users, such as ids and reasons, stay text."""
+"""Prints tables and colours. Texts such as ids and reasons are never interpreted as markup."""
 
 from __future__ import annotations
 

@@ -21,7 +21,10 @@ from raft_exporter.web.client import SidecarClient
 
 _INTERVAL: Final = 0.5
 _DISCOVERY: Final = 10.0
-"""Seconds. Prometheus finds its Alertmanagers about five seconds after a start or a reload."""
+"""Seconds to wait for Prometheus to list its Alertmanagers.
+
+It finds them about five seconds after a start or a reload.
+"""
 _RESEND_DELAY: Final = 60.0
 """Seconds after which Prometheus repeats an alert, by default."""
 
@@ -104,7 +107,7 @@ def test_alert(
 
 
 def _discovered(monitoring: Prometheus, patience: float) -> list[str]:
-    """Return the Alertmanagers of Prometheus, also if it has just been reloaded."""
+    """Return the Alertmanagers of Prometheus. If it lists none, wait: it may just have been reloaded."""
     _Journey(min(patience, _DISCOVERY)).within_patience(lambda: bool(monitoring.alertmanagers()))
     return monitoring.alertmanagers()
 

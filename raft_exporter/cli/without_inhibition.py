@@ -1,6 +1,8 @@
-"""The form of the alert rules that needs no inhibit rule: a hidden alert does not fire.
+"""Rewrites the alert rules for ``rules --without-inhibition``, so that they need no inhibit rules.
 
-A sidecar marks the tickets that another of its problems hides. Prometheus decides the other cases.
+An alert that Alertmanager would inhibit then does not fire at all. For most tickets, the sidecar decides
+that, and marks them with ``raft_part_of``. For each other row of the table in ``health/problems/covers.py``,
+the rule gets an ``unless``.
 """
 
 from __future__ import annotations
@@ -17,19 +19,31 @@ from raft_exporter.health.problems.covers import COVERS, Cover, Reach
 _NO_PART: Final = 'raft_part_of=""'
 
 _KNOWN_TO_SIDECARS: Final = CHECK_OF_ALERT.keys() - {"RaftWritesUnknown", "RaftNodeIsolated"}
-"""A sidecar that reports one of those two does not know what the others report."""
+"""The alerts whose inhibition a sidecar can decide by itself.
+
+RaftWritesUnknown and RaftNodeIsolated are left out, because a sidecar with one of these problems does not
+know what the others report.
+"""
 _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
-"""The weight of these problems does not show whether their alert fires."""
+"""The alerts that can rest on a suspicion, so that ``raft_cluster_alert`` does not show whether they fire."""
 
 
 def _needs_prometheus(row: Cover, hidden: str) -> bool:
-    """A page of the sidecars hides no other one, except where the advice of that one can destroy data."""
+    """Return whether the rule of the alert ``hidden`` needs an ``unless`` for this row of the table.
+
+    It does if a sidecar can't decide the row. It also does for RaftTwoClusters: the sidecars' pages normally
+    do not suppress each other, but beside two clusters, the advice of the other alerts can destroy data.
+    """
     is_dangerous = row.alert == "RaftTwoClusters" and row.reach is Reach.CLUSTER
     return is_dangerous or bool(row.target_matcher) or not {row.alert, hidden} <= _KNOWN_TO_SIDECARS
 
 
 def _source(row: Cover) -> str:
-    """Prefer the problem to its alert: that can be hidden too, and some engines do not store ALERTS."""
+    """Return the expression that is true while the inhibiting alert of a row applies.
+
+    If possible, it reads ``raft_cluster_alert``, and not ``ALERTS``: the inhibiting alert can be suppressed
+    too, and some engines do not store ``ALERTS``.
+    """
     matcher = row.source_matcher.replace(" ", "")
     if row.alert in _SUSPICIONS or row.alert not in CHECK_OF_ALERT:
         return f'ALERTS{{alertname="{row.alert}", alertstate="firing"{matcher and f", {matcher}"}}}'
@@ -40,7 +54,8 @@ def _source(row: Cover) -> str:
 
 
 def _unless(row: Cover) -> str:
-    if row.target_matcher:  # the group lacks the label, so it matches only the alerts that lack it too
+    # The result of ``group by`` lacks the label, so it matches only the alerts that lack the label too.
+    if row.target_matcher:
         label = row.target_matcher.removesuffix(' = ""')
         return (
             f"unless on (cluster, namespace, raft_{label}) group by (cluster, namespace) ({_source(row)})\n"
@@ -63,13 +78,13 @@ EXCEPTIONS: Final = _exceptions()
 
 
 def add_exceptions(rule: dict[str, Any]) -> None:
-    """Let an alert not fire while one of its :data:`EXCEPTIONS` applies."""
+    """Change a rule in place, so that its alert does not fire while one of its :data:`EXCEPTIONS` applies."""
     if exceptions := EXCEPTIONS.get(rule.get("alert", "")):
         rule["expr"] = f"(\n{textwrap.indent(rule['expr'], '  ')})\n{exceptions}"
 
 
 def leave_out_parts(rule: dict[str, Any]) -> None:
-    """Let the ticket of a check select only the problems that are not a part of another one."""
+    """Change the rule of a ticket in place, so that it ignores problems that are a part of another one."""
     labels = rule.get("labels", {})
     if labels.get("severity") == "warning" and "check" in labels:
         own = f'raft_check="{labels["check"]}"'
@@ -77,5 +92,5 @@ def leave_out_parts(rule: dict[str, Any]) -> None:
 
 
 def need_inhibition(queries: Mapping[str, str]) -> bool:
-    """Return whether loaded rules have the usual form. ``queries`` are their expressions by name."""
+    """Return whether the loaded rules rely on inhibit rules. ``queries`` has their expressions by name."""
     return _NO_PART not in queries.get("RaftPeerOffline", "")

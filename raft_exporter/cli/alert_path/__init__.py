@@ -1,1 +1,1 @@
-"""What ``test-alert`` reads from Prometheus and Alertmanager, and what it concludes."""
+"""The parts of ``test-alert`` that query Prometheus and Alertmanager, and check their configuration."""

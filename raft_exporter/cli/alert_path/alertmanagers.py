@@ -1,7 +1,8 @@
-"""The test alert in Alertmanager: its receivers, and the notifications for it.
+"""Follows the test alert through Alertmanager: which receivers get it, and whether it was sent.
 
 Alertmanager does not report which alerts it has sent. It only counts the requests of each integration, such
-as ``webhook``, for all alerts together. In a cluster, any one of the peers sends.
+as ``webhook``, for all alerts together. So this module compares those counters before and after the test. In
+a cluster of Alertmanagers, any one of the peers can send the notification.
 """
 
 from __future__ import annotations
@@ -39,7 +40,7 @@ class _Alert(Struct):
     receivers: list[_Named]
     status: _State
     generator: str = field(default="", name="generatorURL")
-    """Prometheus sets it. A sidecar that notifies Alertmanager itself does not."""
+    """The link to the alert's source. Prometheus sets it, but a sidecar that sends the alert does not."""
 
 
 class _Cluster(Struct):
@@ -57,7 +58,7 @@ class _Status(Struct):
 
 
 class _Counters(NamedTuple):
-    """The requests by integration, and the start time of the process that counted them."""
+    """The notification requests by integration, and the start time of the process that counted them."""
 
     sent: Counter[str]
     failed: Counter[str]
@@ -65,7 +66,7 @@ class _Counters(NamedTuple):
 
 
 class _Peer(HttpServer):
-    """One Alertmanager. It counts requests from its creation on."""
+    """One Alertmanager, with the counters that it had when this object was created."""
 
     def __init__(self, url: str) -> None:
         super().__init__(url)
@@ -89,6 +90,7 @@ class _Peer(HttpServer):
         return {each.name: self._receivers[each.name] for each in alert.receivers}
 
     def requests(self) -> _Counters:
+        """Return the notification requests that were sent, and that failed, since this object was created."""
         now = self._counters()
         if now.started != self._first.started:
             raise ClientError(
@@ -105,9 +107,9 @@ class _Peer(HttpServer):
 
 
 class Alertmanagers:
-    """The Alertmanagers at ``urls`` that answer. ``errors`` are those of the others.
+    """The Alertmanagers at ``urls`` that answer. ``errors`` says why each of the others does not.
 
-    Create it before the test alert is raised. ClientError if none answers.
+    Create this object before the test alert is raised. ClientError if no Alertmanager answers.
     """
 
     def __init__(self, urls: Sequence[str]) -> None:
@@ -131,11 +133,11 @@ class Alertmanagers:
         return ", ".join(each.url for each in self._peers)
 
     def have_it(self) -> bool:
-        """Return whether one of them has a test alert."""
+        """Return whether any of the Alertmanagers has a test alert."""
         return bool(self._copies())
 
     def have_it_from_prometheus(self) -> bool:
-        """Return whether Prometheus was the last sender of the test alert to one of them."""
+        """Return whether any Alertmanager last got the test alert from Prometheus, not from a sidecar."""
         return any(alert.generator for _, alert in self._copies())
 
     def receivers(self) -> str:
@@ -143,7 +145,7 @@ class Alertmanagers:
         return _listed(self._receivers())
 
     def dead_end(self) -> str | None:
-        """Return the mistake if the test alert has only receivers without an integration."""
+        """Return an error text if the test alert is routed only to receivers that send nothing, or None."""
         for peer, alert in self._copies():
             receivers = peer.receivers(alert)
             if not any(receivers.values()):
@@ -154,7 +156,7 @@ class Alertmanagers:
         return None
 
     def misfits(self, rules: LoadedRules) -> list[str]:
-        """Return the warnings about their configurations, each one once."""
+        """Return the warnings about how the Alertmanagers' configurations fit the rules, each one once."""
         found = (
             text for peer, alert in self._copies() for text in misfits(peer.routing, rules, alert.labels)
         )
@@ -166,19 +168,23 @@ class Alertmanagers:
         return ", ".join(sorted(set().union(*found)))
 
     def failing(self) -> list[str]:
-        """Return the integrations of its receivers that have had a failed request."""
+        """Return the integrations of the test alert's receivers that had a failed request during the test."""
         failed = _sum(each.requests().failed for each in self._peers)
         return sorted(failed.keys() & _sum(self._receivers().values()).keys())
 
     def why_not_accepted(self) -> str | None:
-        """Return None if each integration of its receivers has sent a request, and none has failed."""
+        """Return why the test alert's notification is not known to be delivered. None if it is.
+
+        It counts as delivered if each integration of its receivers has sent a request, and none has failed.
+        """
         for peer, alert in self._copies():
             if alert.status.state == "suppressed":
                 return f"a silence or another alert suppresses it. See {peer.url}/#/alerts"
         wanted = _sum(self._receivers().values())
         if not wanted:
             return "Alertmanager no longer has the alert. See its log"
-        # In this order, a request that fails in between is not taken for a success.
+        # Read the sent requests before the failed ones. A request that fails in between is then not mistaken
+        # for a success.
         missing = ", ".join(sorted(wanted - _sum(each.requests().sent for each in self._peers)))
         if failing := self.failing():
             whose = ", or that of another alert" if self.rivals() else ""
@@ -196,7 +202,10 @@ class Alertmanagers:
         )
 
     def rivals(self) -> list[str]:
-        """Return the names of the other alerts whose notifications are counted with those of the test."""
+        """Return the names of the other alerts that use the same integrations as the test alert.
+
+        Alertmanager counts their notifications together with those of the test.
+        """
         wanted = _sum(self._receivers().values()).keys()
         names = {
             alert.labels.get("alertname", "")
@@ -207,7 +216,11 @@ class Alertmanagers:
         return sorted(names - {TEST_ALERT.alert})
 
     def _why_uncertain(self) -> str | None:
-        """Return a reason if the route can be muted, and the counted request that of another alert."""
+        """Return a reason if the counted request may belong to another alert, or None.
+
+        That is possible if time intervals can mute the test alert's route, and other alerts use its
+        integration.
+        """
         timed = sorted(
             name for peer in self._peers for name in peer.timed_receivers & self._receivers().keys()
         )
@@ -219,7 +232,10 @@ class Alertmanagers:
         return None
 
     def _copies(self) -> list[tuple[_Peer, _Alert]]:
-        """Return the test alert of each peer. Prometheus and a sidecar can send it with other labels."""
+        """Return each copy of the test alert, with the Alertmanager that has it.
+
+        One Alertmanager can have two, if Prometheus and a sidecar send the alert with different labels.
+        """
         wanted = f"alertname={TEST_ALERT.alert}"
         return [(peer, alert) for peer in self._peers for alert in peer.alerts(filter=wanted)]
 

@@ -17,7 +17,7 @@ from raft_exporter.runtime.text import shown
 
 _OF_ONE_ALERT: Final = {"check", "peer", "name", "missing"}
 _UNDER_30_SECONDS: Final = re.compile(r"([12]?\ds)?(\d+ms)?")
-"""Alertmanager reports each duration in its largest units."""
+"""Matches a duration below 30 s. Alertmanager reports each duration in its largest units, as in 1m30s."""
 
 
 class LoadedRules(NamedTuple):
@@ -26,12 +26,16 @@ class LoadedRules(NamedTuple):
     labels: dict[str, dict[str, str]]
     """The labels that each rule sets, by the name of its alert. Some values are templates."""
     identity: set[str]
-    """The labels by which they distinguish clusters."""
+    """The labels by which the rules distinguish clusters."""
     need_inhibition: bool
+    """Whether the rules rely on inhibit rules. False if they were written with ``--without-inhibition``."""
 
 
 def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str]:
-    """Return what can lose, delay or multiply notifications, with the remedy. ``test``: the test alert."""
+    """Return a warning for each setting that can lose, delay or multiply notifications, with the remedy.
+
+    ``test`` has the labels of the test alert, from which the labels of all other alerts are derived.
+    """
     alerts = _examples(rules, test)
     check_tickets = _missing_inhibitions if rules.need_inhibition else _early_tickets
     try:
@@ -73,7 +77,10 @@ def _example(name: str, own: AlertLabels, test: AlertLabels) -> AlertLabels:
 
 
 def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: set[str]) -> Iterator[str]:
-    """An alert that joins a group waits for its next ``group_interval``."""
+    """Yield a warning for each route whose ``group_by`` puts different pages into one group.
+
+    A page that joins an existing group waits for that group's next ``group_interval``.
+    """
     needed = {"alertname", "missing", "external_cluster", *identity}
     lacking: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
     for page in (each for each in alerts if each.get("severity") == Severity.CRITICAL):
@@ -89,7 +96,10 @@ def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: se
 
 
 def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Compare the effect with that of the example, so that the inhibit rules can have any form."""
+    """Yield a warning if Alertmanager does not inhibit all the alerts that the example configuration does.
+
+    Only the effects are compared, so the inhibit rules can have any form.
+    """
     example = parse_routing(alertmanager_text())
     lacking = example.inhibitions(alerts) - routing.inhibitions(alerts) if example else set()
     sent = {each["alertname"] for each in alerts if routing.routes_of(each)}
@@ -103,7 +113,11 @@ def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Ite
 
 
 def _early_tickets(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Without inhibition, a ticket can fire until the sidecars have confirmed the page of its incident."""
+    """Yield a warning for each route that sends tickets after less than 30 s.
+
+    This matters for rules without inhibition: a ticket can fire until the sidecars have confirmed the page of
+    its incident, and must not be sent in that time.
+    """
     tickets = _tickets(alerts)
     waits = {(route.receiver, route.group_wait) for each in tickets for route in routing.routes_of(each)}
     for receiver, wait in sorted(waits):

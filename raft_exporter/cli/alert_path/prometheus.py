@@ -1,4 +1,4 @@
-"""The test alert and the sidecars in Prometheus."""
+"""Queries Prometheus for ``test-alert``: the test alert, the loaded rules, and the scraped sidecars."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ _RAISED: Final = " or ".join(
     f'raft_health_check{{{label}="{TEST_ALERT.name}"}} == 1' for label in ("check", "exported_check")
 )
 _GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
-"""The first list of labels in the rule of the test alert: those by which the rules distinguish clusters."""
+"""Matches the first ``by (...)`` in the test alert's rule. Its labels distinguish the clusters."""
 _LOOPBACK: Final = re.compile(r"\A(https?://)(?:localhost|127\.[0-9.]+|\[::1\])(?=[:/]|\Z)")
 _EARLIER_GROUPING: Final = "cluster:raft_voting_sidecar:count"
-"""The rule that has this list in earlier releases."""
+"""The recording rule in which earlier releases have the labels that distinguish the clusters."""
 
 
 class _Answer(Struct, Generic[_T]):
@@ -69,7 +69,7 @@ class Prometheus(HttpServer):
         return bool(self._series(_ALERTS)) or self.has_scraped()
 
     def has_scraped(self) -> bool:
-        """Return whether a sidecar has raised the test alert."""
+        """Return whether Prometheus has scraped a sidecar that raises the test alert."""
         return bool(self._series(_RAISED))
 
     def fires(self) -> bool:
@@ -77,7 +77,7 @@ class Prometheus(HttpServer):
         return any(each.get("alertstate") == "firing" for each in self._series(_ALERTS))
 
     def why_not_firing(self) -> str:
-        """Return the reason and the next step."""
+        """Return why the rule of the test alert does not fire, and what to do next."""
         rules = self._queries()
         needed = {TEST_ALERT.alert, *re.findall(r"\w+:\w+:\w+", rules.get(TEST_ALERT.alert, ""))}
         if needed <= rules.keys():
@@ -88,7 +88,7 @@ class Prometheus(HttpServer):
         )
 
     def alertmanagers(self) -> list[str]:
-        """Return the base URLs of the Alertmanagers that it sends alerts to."""
+        """Return the base URLs of the Alertmanagers to which Prometheus sends its alerts."""
         active = self.json("/api/v1/alertmanagers", _Answer[_Alertmanagers]).data.active_alertmanagers
         urls = [re.sub(r"/api/v\d+/alerts$", "", each.url) for each in active]
         if _LOOPBACK.match(self.url):
@@ -118,7 +118,7 @@ class Prometheus(HttpServer):
         ]
 
     def loaded_rules(self) -> LoadedRules:
-        """Return the alert rules of raft-exporter that it evaluates."""
+        """Return the alert rules of raft-exporter that Prometheus has loaded."""
         labels = {rule.name: rule.labels or {} for rule in self._rules() if rule.name.startswith("Raft")}
         queries = self._queries()
         return LoadedRules(labels, _identity(queries), need_inhibition(queries))

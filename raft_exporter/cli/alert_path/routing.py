@@ -1,4 +1,7 @@
-"""What the routes and the inhibit rules of an Alertmanager do with an alert."""
+"""Simulates what the routes and the inhibit rules of an Alertmanager would do with an alert.
+
+``test-alert`` uses this to check the alerts that it does not send.
+"""
 
 from __future__ import annotations
 
@@ -47,7 +50,7 @@ class Route(Struct):
         return own.union(*(each.timed_receivers(receiver) for each in self.routes))
 
     def ends(self, alert: AlertLabels, parent: Route) -> list[Route]:
-        """Return the routes at which an alert ends, with the settings that they inherit."""
+        """Return the routes that finally handle an alert, each with the settings that it inherits."""
         own = replace(self, **{name: getattr(self, name) or getattr(parent, name) for name in _INHERITED})
         found: list[Route] = []
         for child in self.routes:
@@ -62,7 +65,7 @@ _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
 
 
 class InhibitRule(Struct):
-    """While a source fires, the targets with the same labels in ``equal`` send nothing."""
+    """An inhibit rule: while a source fires, the targets that share its ``equal`` labels send nothing."""
 
     source_matchers: tuple[str, ...] = ()
     source_match: dict[str, str] = field(default_factory=dict)
@@ -74,12 +77,12 @@ class InhibitRule(Struct):
 
     @property
     def has_raft_source(self) -> bool:
-        """Whether it names alerts of raft-exporter as its source."""
+        """Whether the rule names alerts of raft-exporter as its source."""
         deprecated = (f"{name}={value}" for name, value in (self.source_match | self.source_match_re).items())
         return any(map(_RAFT_ALERT.match, (*self.source_matchers, *deprecated)))
 
     def source_requires(self, label: str) -> bool:
-        """Return whether an alert without this label can't be its source."""
+        """Return whether an alert must have this label to be a source of the rule."""
         matchers = [each for each in self.source_matchers if _parts(each)[0] == label]
         values, patterns = (
             {label: each[label]} if label in each else {}
@@ -88,11 +91,11 @@ class InhibitRule(Struct):
         return not _selects({}, matchers, values, patterns)
 
     def targets(self, alert: AlertLabels) -> bool:
-        """Return whether it can inhibit an alert."""
+        """Return whether an alert matches the target side of the rule."""
         return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
 
     def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of each two alerts of which the first inhibits the second."""
+        """Return the names of the source and the target for each inhibition that this rule causes."""
         as_source = self.source_matchers, self.source_match, self.source_match_re
         sources = [each for each in alerts if _selects(each, *as_source)]
         targets = [each for each in alerts if self.targets(each)]
@@ -131,7 +134,7 @@ class Routing(Struct):
         return [each for each in self.route.ends(alert, _DEFAULTS) if integrations.get(each.receiver)]
 
     def inhibitions(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of each two alerts of which the first inhibits the second."""
+        """Return the names of the source and the target for each inhibition among these alerts."""
         return {pair for rule in self.inhibit_rules for pair in rule.pairs(alerts)}
 
 
@@ -144,7 +147,10 @@ def parse_routing(text: str) -> Routing | None:
 
 
 def _selects(alert: AlertLabels, matchers: Iterable[str], values: AlertLabels, patterns: AlertLabels) -> bool:
-    """``values`` and ``patterns`` are the deprecated forms of matchers."""
+    """Return whether an alert fits all ``matchers``, ``values`` and ``patterns``.
+
+    The last two are Alertmanager's deprecated forms of matchers, such as ``match`` and ``match_re``.
+    """
     return (
         all(alert.get(name, "") == value for name, value in values.items())
         and all(_compiled(pattern).fullmatch(alert.get(name, "")) for name, pattern in patterns.items())

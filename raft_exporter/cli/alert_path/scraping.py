@@ -1,4 +1,7 @@
-"""Compares the members of a cluster with the sidecars that the rules count as this cluster."""
+"""Checks that Prometheus scrapes exactly one sidecar for each member, all with the same cluster labels.
+
+The rules group the sidecars by those labels, so a missing or foreign sidecar can hide real alerts.
+"""
 
 from __future__ import annotations
 
@@ -10,10 +13,11 @@ from raft_exporter.views.cluster_view import ClusterView, MemberView
 
 
 class Target(NamedTuple):
-    """A sidecar in Prometheus.
+    """A sidecar as a target in Prometheus.
 
-    ``cluster`` has the labels by which the rules distinguish clusters. ``node`` is the id of its node, or
-    empty. ``raised``: it has the test alert. Only this identifies a sidecar: clusters can have the same ids.
+    ``cluster`` has its values for the labels by which the rules distinguish clusters. ``node`` is the id of
+    its node, or empty. ``raised`` is whether it exports the test alert. Only that identifies the tested
+    sidecar for certain, because different clusters can use the same ids.
     """
 
     job: str
@@ -22,26 +26,29 @@ class Target(NamedTuple):
     node: str
     raised: bool
     is_outside: bool
-    """Its node knows that it is not a member of any cluster, so the rules give it no vote."""
+    """Whether the node knows that it is not a member of any cluster. The rules then give it no vote."""
 
 
 class ScrapeFinding(NamedTuple):
-    """A mistake in the set-up, or else a reason why the set-up is not known to be right."""
+    """A mistake in the scrape configuration (``is_mistake``), or a reason why it can't be confirmed."""
 
     text: str
     is_mistake: bool = False
     can_end: bool = False
-    """It is also found while a target waits for its next scrape."""
+    """Whether the finding may disappear by itself, because a target may only await its next scrape."""
 
 
 def own_clusters(view: ClusterView, targets: Sequence[Target]) -> list[dict[str, str]]:
-    """Return the labels of the sidecar's cluster. There are several if it is scraped more than once."""
+    """Return the cluster labels of the tested sidecar. There are several sets if it is scraped repeatedly."""
     own = (each.cluster for each in targets if each.raised and each.node == (view.node.id or ""))
     return list({written(each): each for each in own}.values())
 
 
 def findings(view: ClusterView, targets: Sequence[Target]) -> list[ScrapeFinding]:
-    """Return nothing if the labels of the cluster select one sidecar of each member, and no others."""
+    """Return what is wrong with the targets of this cluster.
+
+    The list is empty if the cluster's labels select one sidecar for each member, and no other sidecar.
+    """
     members = {each.id: each for each in view.members if not each.removed}
     clusters = own_clusters(view, targets)
     if not clusters:
@@ -59,7 +66,7 @@ def findings(view: ClusterView, targets: Sequence[Target]) -> list[ScrapeFinding
 
 
 def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[ScrapeFinding]:
-    """Name the targets of a cluster whose node is not one of its members."""
+    """Yield findings for the targets that have this cluster's labels, but whose nodes are not members."""
     targets = [each for each in targets if not each.is_outside]
     if nameless := [each for each in targets if not each.node]:
         yield ScrapeFinding(
@@ -77,10 +84,12 @@ def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[ScrapeF
 def _of_member(
     view: ClusterView, member: MemberView, cluster: dict[str, str], targets: Sequence[Target]
 ) -> Iterator[ScrapeFinding]:
+    """Yield a finding unless exactly one target with the labels ``cluster`` is the sidecar of ``member``."""
     ids = {member.id, member.address, member.raft_id} - {""}
     found = [each for each in targets if each.node in ids]
     here = [each for each in found if each.cluster == cluster]
-    # Another cluster with the same ids also has a node with the id of this one.
+    # Ignore the targets of other clusters that use the same ids. Such a cluster also has a node with the id
+    # of the tested node.
     twins = [each.cluster for each in targets if each.node == view.node.id]
     elsewhere = [each for each in found if each.cluster not in twins]
     # Several jobs can scrape one sidecar. If it is this one, they all get the test alert.

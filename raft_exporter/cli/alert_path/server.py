@@ -19,7 +19,7 @@ from raft_exporter.web.client import cause_of
 _T = TypeVar("_T")
 _TIMEOUT: Final = 5.0
 _BUNDLES: Final = ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE")
-"""The variables that requests reads only if it gets no CAs."""
+"""The environment variables with a CA bundle. requests ignores them if the caller passes its own CAs."""
 
 
 class HttpServer:
@@ -36,7 +36,8 @@ class HttpServer:
         verify = any(map(os.environ.get, _BUNDLES)) or system_cas() or True
         try:
             answer = requests.get(self._with_password + path, params=query, timeout=_TIMEOUT, verify=verify)
-        except ValueError:  # its text has the password
+        # Do not show the exception, because its text contains the password.
+        except ValueError:
             raise ClientError(f"{self.url}: expected a valid URL") from None
         except OSError as error:
             raise ClientError(f"{self.url}: {cause_of(error)}") from error

@@ -8,7 +8,7 @@ from typing import Final
 from raft_exporter.cli.alert_path.routing import AlertLabels, InhibitRule, Routing
 
 _OURS: Final = {"alertname", "check", "cluster", "peer"}
-"""An alert with the same value in one of these labels is related to the ticket."""
+"""The labels that relate two alerts. An inhibit rule with one of them in ``equal`` is not too broad."""
 
 
 def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[str]:

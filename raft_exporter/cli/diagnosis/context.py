@@ -1,4 +1,7 @@
-"""What ``doctor`` needs to know before it reads the host: from the sidecar, or else from its files."""
+"""Collects what ``doctor`` needs to know about the cluster before it reads the host.
+
+The source is the running sidecar, or else the sidecar's configuration and database.
+"""
 
 from __future__ import annotations
 
@@ -33,7 +36,11 @@ class OtherSidecar(NamedTuple):
 
 
 class ClusterContext(NamedTuple):
-    """``events`` is None if they can't be read. ``address`` is the host in this node's Raft address."""
+    """What ``doctor`` knows about the cluster and about this node.
+
+    ``events`` is None if the event log can't be read. ``address`` is the host part of this node's Raft
+    address.
+    """
 
     health: HealthView
     events: Sequence[Event] | None = None
@@ -41,20 +48,23 @@ class ClusterContext(NamedTuple):
     address: str = ""
     data_dir: str = ""
     own_names: frozenset[str] = frozenset()
-    """The names by which a step can mean the host on which ``doctor`` runs."""
+    """The names by which the step of a problem can refer to the host on which ``doctor`` runs."""
     namespace: str = ""
     """The Kubernetes namespace, if ``doctor`` runs in the server's pod."""
     elsewhere: OtherSidecar | None = None
-    """Only if the sidecar can't judge the cluster, and another one can."""
+    """The answer of another sidecar, if this one can't judge the cluster, and that one can."""
 
     @property
     def healths(self) -> list[HealthView]:
-        """What this sidecar reports, and then what the other one does."""
+        """The health that this sidecar reports, and then the health from ``elsewhere``, if there is one."""
         return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
 
 
 def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterContext:
-    """Return what the sidecar answers. ``is_beside_server``: its server runs on the host of this command."""
+    """Return the context from a running sidecar.
+
+    ``is_beside_server`` is whether that sidecar's server runs on the same host as this command.
+    """
     context = ClusterContext(health_of(client), namespace=pod_namespace() if is_beside_server else "")
     with suppress(ClientError):
         view = client.cluster()
@@ -79,13 +89,13 @@ def _own_names(view: ClusterView) -> frozenset[str]:
 
 
 def _is_outside(view: ClusterView) -> bool:
-    """Return whether the node was removed, or is no member, or has not told its sidecar the members."""
+    """Return whether the node was removed, is not a member, or has not told its sidecar the members."""
     is_member = any(each.own and not each.removed for each in view.members)
     return view.node.removed or not is_member or view.quorum.voters is None
 
 
 def _ask_others(client: SidecarClient, own_id: str | None) -> OtherSidecar | None:
-    """Return the first report that has a verdict, or else one that suspects an outage."""
+    """Return the first other sidecar that can judge the cluster, or else one that suspects an outage."""
     others = {peer: each for peer, each in client.sidecars().items() if peer != own_id}
     with ThreadPoolExecutor() as pool:
         answers = [*zip(others, pool.map(health_of, others.values()), strict=True)]
@@ -97,7 +107,7 @@ def _ask_others(client: SidecarClient, own_id: str | None) -> OtherSidecar | Non
 
 
 def from_files(system: str | None) -> ClusterContext:
-    """Return what the configuration and the database of a stopped sidecar have."""
+    """Return the context from the configuration and the database of a sidecar that does not answer."""
     context = ClusterContext(HealthView(UNKNOWN, (), "The sidecar does not answer. Try a write."))
     units = [each.unit for each in host_sidecars()]
     units = [each for each in units if each.instance == system] or units

@@ -7,9 +7,12 @@ from collections.abc import Iterable
 from typing import Final
 
 CRASH: Final = re.compile("^(panic|fatal error|SIG[A-Z]+):")
-"""The line with the reason."""
+"""Matches the first line of a crash, which has the reason."""
 CRASH_WORDS: Final = (b"panic:", b"fatal error:", b"SIG")
-"""Each such line contains one of these. Searching for them is much faster than reading each line."""
+"""The words of which each line that matches ``CRASH`` contains one.
+
+Searching a log for them is much faster than matching each line.
+"""
 
 _OF_STACK: Final = re.compile(
     r"goroutine \d|created by |runtime stack:|PC=0x|\[signal SIG|\.\.\..* frames elided|-----$"

@@ -21,13 +21,18 @@ from raft_exporter.views.changes import HOUR, Change, cluster_changes, latest, p
 from raft_exporter.views.terminal.problems import Paragraph
 
 _CHANGES: Final = 8, 5
-"""The most changes of the host, and of the cluster, that are shown."""
+"""How many changes of the host, and of the cluster, the full output shows at most."""
 _CHANGES_ON_SCREEN: Final = 5, 3
+"""How many changes of the host, and of the cluster, fit on one screen during a problem."""
 _CHANGES_IF_WELL: Final = 2, 1
+"""How many changes of the host, and of the cluster, one screen shows if there is no problem."""
 
 
 class Diagnosis:
-    """The evidence since an hour before the present problems. ``is_troubled``: the server has a problem."""
+    """The evidence that ``doctor`` shows, from one hour before the earliest recent problem until now.
+
+    ``is_troubled`` is whether the server on this host has a problem.
+    """
 
     def __init__(self, context: ClusterContext, *, is_troubled: bool) -> None:
         self._context, self._now = context, time.time()
@@ -49,10 +54,16 @@ class Diagnosis:
         self.log: ServerLog | None = None
 
     def read_host(self, service: HostService, *, with_journal: bool) -> None:
-        """Read its state and its changes, and the journal unless there is a ``log`` already."""
-        self._pressure = host_state.pressure() if self._is_unwell else []  # a busy host is no fault
+        """Read the host's present state and its recent changes.
+
+        With ``with_journal``, also read the journal. It supplies the server log, unless ``log`` is already
+        set.
+        """
+        # A busy host is not a fault by itself, so the pressure is shown only during a problem.
+        self._pressure = host_state.pressure() if self._is_unwell else []
         self.service, host = service, HostChanges(service, self._since)
-        address = self._context.address if self._is_unwell else ""  # behind NAT, a host never has it
+        # Behind NAT, a healthy host never has its Raft address, so that is checked only during a problem.
+        address = self._context.address if self._is_unwell else ""
         with ThreadPoolExecutor() as pool:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)
             disk = pool.submit(host_state.disk_faults, service, self._context.data_dir)
@@ -69,13 +80,13 @@ class Diagnosis:
         return self._is_unwell or self._had_problem or has_fault
 
     def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
-        """Return the first part: the problems, and what is unusual about this host."""
+        """Return the first part of the output: the problems, and what is unusual about this host."""
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
         state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._pressure))
         return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
     def changes(self, *, is_brief: bool) -> list[RenderableType]:
-        """Return the second part. ``is_brief``: it shares one screen with the other parts."""
+        """Return the second part of the output: what has changed. ``is_brief`` limits it for one screen."""
         brief = _CHANGES_ON_SCREEN if self.has_problem else _CHANGES_IF_WELL
         of_host, of_cluster = brief if is_brief else _CHANGES
         changes = latest(self._host_changes(), of_host)
@@ -84,7 +95,10 @@ class Diagnosis:
         return [*sections.changes_section(sorted(changes, reverse=True), unread)]
 
     def log_excerpt(self, fits: Fits | None) -> list[RenderableType]:
-        """Return the third part, or else the command that shows the log. Without ``fits``, it is complete."""
+        """Return the third part of the output: the server log, or else the command that shows it.
+
+        ``fits`` limits the excerpt to the room on the screen. If it is None, the excerpt is complete.
+        """
         log = self.log or ServerLog("journalctl --unit=UNIT")
         if log.excerpt.has_lines:
             return log_section(

@@ -1,4 +1,7 @@
-"""What has changed on this host. It names files, but shows nothing of their content."""
+"""Finds what has changed on this host, for ``doctor``: boots, restarts, files, links and the disk.
+
+It names the files that have changed, but shows nothing of their content.
+"""
 
 from __future__ import annotations
 
@@ -43,14 +46,18 @@ class _Interface(Struct):
 
 
 class HostChanges:
-    """Reads the changes ``since`` a Unix time. Afterwards, ``unread`` names what it could not read."""
+    """Reads the host's changes after the Unix time ``since``. ``unread`` then names what it can't read."""
 
     def __init__(self, service: HostService, since: float) -> None:
         self._service, self._since = service, since
         self.unread: list[str] = []
 
     def read(self, address: str, data_dir: str, *, with_journal: bool) -> list[Change]:
-        """Return them. ``address`` is the IP address that this host should have. Both can be empty."""
+        """Return the changes.
+
+        ``address`` is the IP address that this host should have, and ``data_dir`` the server's data
+        directory. If one of them is empty, it is not checked.
+        """
         with ThreadPoolExecutor() as pool:
             readers = [self._address(address), self._disk(data_dir), *[self._kernel()] * with_journal]
             found: Iterator[list[Change]] = pool.map(list, readers)
@@ -62,7 +69,7 @@ class HostChanges:
         return [*(each for each in changes if each.at >= self._since), *self._files(changes)]
 
     def _starts(self, history: Sequence[Change]) -> Iterator[Change]:
-        """Yield what the journal does not show."""
+        """Yield the start of the running server, if the journal's ``history`` does not show it."""
         process = self._service.process
         if process and not any(each.text == STARTED and each.at > process.started_at - 1 for each in history):
             count = sum(int(unit.get("NRestarts") or 0) for unit in self._service.units)
@@ -73,7 +80,11 @@ class HostChanges:
             self.unread.append("the server's sockets")
 
     def _files(self, changes: Sequence[Change]) -> Iterator[Change]:
-        """A restart applies all that has changed since the start before it, however long ago that was."""
+        """Yield the server's program, configuration and unit files that have changed.
+
+        A restart applies all changes since the previous start, however long ago that was. So after a recent
+        restart, the search goes back to that previous start, or by one more day if that is unknown.
+        """
         starts = [each.at for each in changes if each.text.startswith(STARTED) or each.is_fault]
         since = self._since
         if any(at >= since for at in starts):
@@ -129,7 +140,10 @@ class HostChanges:
             yield Change(NOW, f"the link {link.ifname} is down")
 
     def _disk(self, data_dir: str) -> Iterator[Change]:
-        """A hung disk would block a system call, so it asks a program."""
+        """Yield a change if the data disk is full.
+
+        This runs ``stat`` with a timeout, because a system call would block on a hung disk.
+        """
         if data_dir:
             numbers = (
                 ProgramOutput("stat", "--file-system", "--format=%a %S %c %d", "--", data_dir).text().split()

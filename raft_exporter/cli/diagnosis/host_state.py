@@ -15,9 +15,12 @@ from raft_exporter.cluster.names import listed
 
 _PROC: Final = Path("/proc")
 _READ_ONLY: Final = {"ro", "emergency_ro"}
-"""After an error, ext4 shows the second one since Linux 6.15."""
+"""The mount options that mean read-only. Since Linux 6.15, ext4 shows ``emergency_ro`` after an error."""
 _BLOCKED_FOR: Final = 1.0
-"""Seconds. The threads of a busy server wait for the disk all the time, but each wait is much shorter."""
+"""Seconds for which a thread must stay in one wait for the disk to count as blocked.
+
+The threads of a busy server wait for the disk all the time, but each wait is much shorter.
+"""
 _PRESSURE: Final = {"io": ("I/O", 30.0), "memory": ("memory", 10.0), "cpu": ("a CPU", 50.0)}
 """The name of each resource, and the percentage of time from which waiting for it is unusual."""
 
@@ -34,7 +37,7 @@ def disk_faults(service: HostService, data_dir: str) -> list[str]:
 
 
 def pressure() -> list[str]:
-    """Return one sentence if tasks often wait for I/O, memory or a CPU. Not each kernel measures that."""
+    """Return a sentence if tasks often wait for I/O, memory or a CPU. Not every kernel measures that."""
     waits = []
     for resource, (name, unusual) in _PRESSURE.items():
         with suppress(OSError):
@@ -47,8 +50,10 @@ def pressure() -> list[str]:
 def _is_read_only(folder: str, *, is_servers_host: bool) -> bool:
     """Return whether the mount that holds a folder is read-only.
 
-    A sidecar's container can have a read-only mount of a disk that works. There, only the state of the file
-    system itself counts. A hung disk would block a system call, so a program resolves the links.
+    A sidecar's container can have a read-only mount of a disk that works. So unless this is the server's own
+    host (``is_servers_host``), only the state of the file system itself counts, and not the mount's options.
+
+    The program ``realpath`` resolves the links, because a system call would block on a hung disk.
     """
     path = PurePath(ProgramOutput("realpath", "--", folder).text().removesuffix("\n") or folder)
     options_at: dict[PurePath, str] = {}

@@ -15,12 +15,12 @@ from raft_exporter.cli.diagnosis.programs import ProgramOutput
 
 
 class JournalEntry(Struct, frozen=True, rename="upper"):
-    """The fields after ``message`` are those of systemd's own entries about a unit."""
+    """One entry of the journal. Only systemd's own entries about a unit have the fields after ``message``."""
 
     microseconds: str = field(name="__REALTIME_TIMESTAMP")
     pid: str = field(name="_PID", default="")
     message: str | list[Annotated[int, Meta(ge=0, le=255)]] | None = None
-    """The journal has the bytes of a line with control characters."""
+    """The text of the entry. If it has control characters, the journal returns a list of bytes instead."""
     message_id: str = ""
     command: str = ""
     exit_code: str = ""
@@ -29,12 +29,12 @@ class JournalEntry(Struct, frozen=True, rename="upper"):
 
     @property
     def at(self) -> float:
-        """Its Unix time."""
+        """The Unix time of the entry."""
         return int(self.microseconds) / 1e6
 
     @property
     def text(self) -> str:
-        """Its message."""
+        """The message of the entry, always as a string."""
         return journal_text(self.message)
 
 
@@ -43,10 +43,10 @@ _FIELDS: Final = ",".join(JournalEntry.__struct_encode_fields__[1:])
 
 
 def query(*options: str, timeout: float | None = None) -> ProgramOutput:
-    """Select entries.
+    """Return the output of ``journalctl`` with these options, as one JSON object per line.
 
-    The caller stops reading when it has enough. Before systemd 245, as on RHEL 8, ``--lines`` together with
-    ``--reverse`` skips the newest entries.
+    Do not pass ``--lines``, but stop reading when you have enough. Before systemd 245, as on RHEL 8,
+    ``--lines`` together with ``--reverse`` skips the newest entries.
     """
     output = "--all", "--output=json", f"--output-fields={_FIELDS}"
     return ProgramOutput("journalctl", *options, *output, timeout=timeout)

@@ -16,18 +16,25 @@ from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
 
 _AROUND: Final = 5000
-"""Lines that are read before a crash, and after it. Longer stacks are skipped."""
+"""How many lines are read before a crash, and how many after it. The rest of longer stacks is skipped."""
 _LONGEST_STACKS: Final = 600.0
-"""Seconds that the journal needs at most for the stacks of one crash."""
+"""The longest time, in seconds, that the journal is assumed to need for storing the stacks of one crash."""
 _PRECISION: Final = 0.02
-"""Seconds in which the journal takes fewer lines than ``_AROUND``."""
+"""The precision, in seconds, to which the start of a crash's stacks is searched.
+
+The journal stores fewer than ``_AROUND`` lines in this time, so the lines that are read include the crash.
+"""
 _SAMPLE: Final = 20
 _LAST_CHANCE: Final = 1.0
-"""Seconds for each read around a crash, even if the search for it has used all the time."""
+"""The least timeout, in seconds, for each read around a crash, even if the search has used up the time."""
 
 
 def journal_log(selection: Sequence[str], since: float) -> ServerLog:
-    """Return the log that these options select. A crash ``since`` that Unix time can be before its end."""
+    """Return the server log that the journalctl options in ``selection`` select.
+
+    The result has the end of the log. It also has the lines around an earlier crash, if that happened after
+    the Unix time ``since``.
+    """
     journal = _Journal(selection)
     lines, begins_in_stacks = journal.end()
     crashed_at = None
@@ -59,7 +66,7 @@ class _Journal:
         return lines[::-1], bool(lines) and _are_stacks(lines[-_SAMPLE:], lines[-1].pid)
 
     def start_of_stacks(self, among: Line) -> float:
-        """Return the Unix time at which the stacks with this line begin.
+        """Return the Unix time at which the stack dump begins that contains the line ``among``.
 
         journalctl needs many seconds to read or search 700,000 lines, but it finds a time at once. So this
         bisects the time, and looks at a few lines in each step.
@@ -91,6 +98,9 @@ class _Journal:
 
 
 def _are_stacks(sample: Sequence[Line], pid: str) -> bool:
-    """Return whether most of these lines are stacks of one process, and their crash is not among them."""
+    """Return whether lines are from the middle of a stack dump of the process ``pid``.
+
+    Most of them must be stack lines of that process, and none may be the first line of a crash.
+    """
     stacks = sum(line.pid == pid and is_stack(line.text) for line in sample)
     return 2 * stacks > len(sample) and not any(CRASH.match(line.text) for line in sample)

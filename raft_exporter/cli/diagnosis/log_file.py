@@ -19,7 +19,7 @@ from raft_exporter.config.profiles import server_commands
 _MAX_BYTES: Final = 8 << 20
 _MAX_STACKS: Final = 1 << 30
 _PIECE: Final = 1 << 18
-"""Bytes that are read at once. As many are kept before a crash, and after it."""
+"""The number of bytes that are read at once. The same number is kept before a crash, and after it."""
 _LONGEST_CRASH_LINE: Final = 1 << 14
 _ENCODINGS: Final = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 _NOT_TEXT: Final = {
@@ -34,7 +34,7 @@ _NOT_TEXT: Final = {
 
 
 def file_log(file: BinaryIO, name: str) -> ServerLog:
-    """Read it. ValueError if it is compressed, or has no line to show."""
+    """Return the server log in ``file``. ValueError if the file is compressed, or has no line to show."""
     reader, kept = _Reader(file), _KeptText()
     for piece in reader:
         kept.add(piece)
@@ -76,7 +76,10 @@ class _Reader:
         return pieces
 
     def _read(self) -> bytes:
-        """Return nothing at the end. A pipe can stay open, as with ``kubectl logs --follow``."""
+        """Return the next piece, or no bytes at the end of the file or after the timeout.
+
+        The timeout is needed because a pipe can stay open, as with ``kubectl logs --follow``.
+        """
         file, left = self._file, self._deadline - time.monotonic()
         if left > 0 and file.seekable():
             return file.read(_PIECE)
@@ -96,7 +99,7 @@ class _Reader:
 
 
 class _KeptText:
-    """The end of a text of any size, and the part around its last crash."""
+    """Keeps the end of a text of any size, and the part around its last crash, in limited memory."""
 
     def __init__(self) -> None:
         self._size = 0

@@ -23,7 +23,7 @@ _MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep",
 _ISO: Final = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d"
 _SENDER: Final = r" [\w.-]+ (?P<program>[\w./@()-]+)(?:\[(?P<pid>\d+)\])"
 _CONTAINER: Final = re.compile(r"\[pod/\S+\] ?|[\w.-]+ +\|(?: |$)")
-"""kubectl logs --prefix, and docker compose logs. A time can follow it."""
+"""Matches the prefix of ``kubectl logs --prefix`` or ``docker compose logs``. A time can follow it."""
 _PREFIXES: Final = (
     # journalctl, and syslog
     re.compile(rf"(?P<time>[^\W\d]{{3,5}}\.? +\d\d? \d\d:\d\d:\d\d)(?:\.\d+)?{_SENDER}?: ?"),
@@ -39,7 +39,10 @@ _AUDIT_TYPE: Final = re.compile(r'"type": ?"(request|response)"')
 
 
 class Line(NamedTuple):
-    """A line. Its Unix time is 0, and its ``pid`` and ``program`` are empty, if the log lacks them."""
+    """One line of a log, with its Unix time ``at``, and the process and program that wrote it.
+
+    If the log lacks them, ``at`` is 0, and ``pid`` and ``program`` are empty.
+    """
 
     text: str
     at: float = 0.0
@@ -68,10 +71,11 @@ def unwrapped(text: str) -> Line:
 
 
 def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
-    """Return a line that the server wrote, as text of a limited length.
+    """Return a line that the server wrote, converted from JSON if necessary, and limited in length.
 
-    Without ``at``, it has the time with which it begins. An entry of Vault's audit log becomes an empty line:
-    an audit device on standard output writes two for each request, and they say nothing about the server.
+    If ``at`` is 0, the line gets the time with which its text begins. An entry of Vault's audit log becomes
+    an empty line: an audit device on standard output writes two for each request, and they say nothing about
+    the server.
     """
     if '"request":' in text and _AUDIT_TYPE.search(text):
         text = ""
@@ -104,7 +108,7 @@ def _json(text: str) -> dict[str, Any]:
 
 
 def _as_text(fields: dict[str, Any]) -> str:
-    """Return a JSON line of hclog as its text format has it. Other loggers get their fields as they are."""
+    """Return a JSON log line in hclog's text format. The fields of other loggers become ``key=value``."""
     when, level, module, message = (
         fields.pop(f"@{key}", "") for key in ("timestamp", "level", "module", "message")
     )
@@ -114,7 +118,11 @@ def _as_text(fields: dict[str, Any]) -> str:
 
 
 def _unix_time(text: str) -> float:
-    """Return the time of ISO 8601 or of syslog, or else 0. Syslog's is local, and has no year."""
+    """Return the Unix time of an ISO 8601 or syslog timestamp, or 0 if the text is neither.
+
+    A syslog timestamp is local, and has no year. It gets this year, or the last one if it would be in the
+    future.
+    """
     with suppress(ValueError, OverflowError):
         if text[:1].isdigit():
             return datetime.fromisoformat(text).timestamp()

@@ -12,7 +12,7 @@ from raft_exporter.cli.diagnosis.crashes import CRASH, first_function, is_stack
 from raft_exporter.cli.diagnosis.log_formats import TIME, Line, shortened
 
 MAX_LINES: Final = 20_000
-"""Lines at the end of a log that are read. The lines around an earlier crash are added to them."""
+"""How many lines are read at the end of a log. The lines around an earlier crash are added to them."""
 
 _LAST: Final = 10
 _OF_PREVIOUS_PROCESS: Final = 3
@@ -20,12 +20,15 @@ _FREQUENT: Final = 5
 _RECENT: Final = 300.0
 """Seconds before the last line in which errors are counted."""
 _FIRST_STACKS: Final = 200
-"""Lines after a crash in which its function is looked for."""
+"""How many lines after a crash are searched for the function that crashed."""
 
 _VARYING: Final = re.compile(r"\b(?:url|path)=\S+|\b[a-f]*+\d[\w-]*")
-"""Requests, times, ports and ids, in which the repetitions of a line differ."""
+"""Matches the parts in which repetitions of a log line differ: requests, times, ports and ids."""
 _CONTINUATION: Final = re.compile(r"\s*\||\s*\w+=$|\s+\w+=")
-"""hclog prints a value with line breaks like this, and each field after it."""
+"""Matches a line that continues the previous message.
+
+hclog prints a value with line breaks on such lines, and also each field that follows that value.
+"""
 _ERROR: Final = re.compile(r"\[(ERROR|ERR|FATAL)\]|\blevel=(error|fatal)", re.IGNORECASE)
 _WARNING: Final = re.compile(r"\[WARN(ING)?\]|\blevel=warn", re.IGNORECASE)
 _OF_SIDECAR: Final = re.compile(
@@ -43,22 +46,29 @@ class Crash(NamedTuple):
     function: str
     before: Sequence[Line]
     is_exact: bool
-    """Go prints no time. Unless the log adds one, ``line`` has the time of the line before it."""
+    """Whether the crash line has its own time.
+
+    Go prints none. So unless the log adds one, ``line`` has the time of the line before it.
+    """
     until: float
-    """The latest Unix time at which it can have happened. Infinite if the log does not show that."""
+    """The latest Unix time at which the crash can have happened. Infinite if the log does not show that."""
 
 
 class Excerpt(NamedTuple):
-    """What is worth reading. ``last`` and ``before_restart`` have only lines after the last crash."""
+    """The lines of a server log that are worth showing.
+
+    ``last`` are the last different lines, and ``before_restart`` the last lines of the previous process. Both
+    have only lines after the last crash.
+    """
 
     crashes: Sequence[Crash] = ()
-    """The oldest is first. Only the last one has its function, and the lines before it."""
+    """The crashes, oldest first. Only the last one has its ``function`` and its lines ``before``."""
     last: Sequence[Line] = ()
     before_restart: Sequence[Line] = ()
     frequent: Sequence[tuple[Line, int]] = ()
     """The recent errors and warnings that the other parts lack, each with its count."""
     of_sidecar: Sequence[tuple[Line, int]] = ()
-    """The last recent line about a request of a sidecar, with the count of all such lines."""
+    """The last recent line that a sidecar's request has probably caused, with the count of all such lines."""
     written_at: float = 0.0
 
     @property
@@ -68,7 +78,7 @@ class Excerpt(NamedTuple):
 
 
 class ServerLog(NamedTuple):
-    """``source`` is a file, or the command that shows the whole log."""
+    """The excerpt of a server log, and its ``source``: a file, or the command that shows the whole log."""
 
     source: str
     excerpt: Excerpt = Excerpt()
@@ -76,7 +86,10 @@ class ServerLog(NamedTuple):
 
 
 def excerpt_of(log: Sequence[Line], since: float = 0.0) -> Excerpt:
-    """Select from a log, oldest line first. A restart counts if it was after the Unix time ``since``."""
+    """Return the lines worth showing from a log whose oldest line is first.
+
+    The lines of a previous process are included only if they are from after the Unix time ``since``.
+    """
     lines: list[Line] = []
     of_sidecar: list[Line] = []
     for line in _joined(log):
@@ -122,6 +135,7 @@ def _crashes(log: Sequence[Line]) -> list[Crash]:
 
 
 def _kind(line: Line) -> str:
+    """Return the text of a line without the parts that vary, so that its repetitions are equal."""
     return _VARYING.sub("", line.text)
 
 

@@ -25,9 +25,9 @@ _ROWS_OF_LINE: Final = 3
 _BEFORE_PROBLEM: Final = 60.0
 _NARROWEST: Final = 20
 _FINAL_LINES: Final = 2
-"""The last lines of a process are shown first, whatever their level is."""
+"""How many of a process's last lines get priority, whatever their log level is."""
 _CRASH, _FINAL, _ERROR, _WARNING, _OTHER, _OF_SIDECAR = range(6)
-"""The ranks of the lines. If room is short, those of a lower rank are shown."""
+"""The ranks of the lines, the most important first. If room is short, only the first ranks are shown."""
 _RANK_OF_LEVEL: Final = (_OTHER, _WARNING, _ERROR)
 
 
@@ -40,9 +40,10 @@ class _Entry(NamedTuple):
 
 
 class _LogText:
-    """A line of the log, indented. ``is_short``: leave out its middle if it needs more than three rows.
+    """Renders one line of the log, indented.
 
-    The end stays, because an error of Go ends with its root cause.
+    With ``is_short``, a line that needs more than three rows loses its middle. Its end stays, because a Go
+    error ends with its root cause.
     """
 
     def __init__(self, text: str, *, is_short: bool) -> None:
@@ -61,10 +62,11 @@ class _LogText:
 def log_section(
     log: ServerLog, *, has_problem: bool, since: float, began: float, fits: Fits | None
 ) -> list[RenderableType]:
-    """Return the excerpt of a log that has lines. Without ``fits``, it is complete.
+    """Return the section with the excerpt of a log, which must have lines.
 
-    The lines before a crash matter if it was ``since`` that Unix time. The present problems ``began`` at
-    that Unix time, which is 0 if there are none.
+    ``fits`` limits the section to the room on the screen. If it is None, the section is complete. The lines
+    before a crash get priority only if the crash was after the Unix time ``since``. ``began`` is the Unix
+    time at which the present problems began, or 0 if there are none.
     """
     head, entries = [*_head(log, has_problem=has_problem)], [*_entries(log.excerpt, since)]
     is_dated = all(crash.until < inf for crash in log.excerpt.crashes)
@@ -74,7 +76,8 @@ def log_section(
         return [*head, *_under_titles(entries, is_short=False)]
     if not has_problem:  # to pick out the errors of a healthy server would suggest a fault
         entries = [each._replace(rank=_OTHER) for each in entries if each.title == _LAST] or entries
-    elif is_old:  # its errors would read like the cause
+    # The log ends before the problem began, so its errors would wrongly look like the cause.
+    elif is_old:
         entries = [each for each in entries if each.rank <= _FINAL] or entries
     ranked = sorted(range(len(entries)), key=lambda number: (entries[number].rank, -number))
     section = head

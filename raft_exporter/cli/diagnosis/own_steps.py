@@ -20,7 +20,10 @@ _DOCTOR: Final = r"raft-exporter doctor(?: --system [^\s.]+)?"
 
 
 def without_self_references(health: HealthView, own: Set[str], others: Set[str]) -> HealthView:
-    """Return the health with reworded steps. ``own`` has the names of this host, ``others`` the members."""
+    """Return the health with steps that do not tell the reader to run ``doctor`` on this host.
+
+    ``own`` has the names of this host, and ``others`` the names of the other members.
+    """
     reword = partial(reworded, own=own, others=others)
 
     def of_check(check: CheckView) -> CheckView:
@@ -35,9 +38,10 @@ def without_self_references(health: HealthView, own: Set[str], others: Set[str])
 
 
 def reworded(text: str, *, own: Set[str], others: Set[str], about: str = "") -> str:
-    """Return a text that points to the output below in place of ``doctor`` on this host.
+    """Return a step in which "run raft-exporter doctor" on this host becomes "read the output below".
 
-    "There" means the members that the text has named before. If it has named none, those in ``about`` count.
+    ``own`` has the names of this host, and ``others`` the names of the other members. If the step only says
+    "there", it means the members that it has named before, or else those that the summary ``about`` names.
     """
     names = "|".join(map(re.escape, sorted({*own, *others}, key=len, reverse=True)))
     name = re.compile(rf"(?<![\w.-])({names})(?![\w-]|\.\w)(?: \([^()]*\))?")

@@ -16,11 +16,14 @@ from raft_exporter.views.terminal.problems import ShellCommand
 from raft_exporter.views.times import duration
 
 _WRITTEN_FOR_THE_POD: Final = Path("/etc/hostname")
-"""The runtime writes this file when it creates the pod. A restart of a container does not change it."""
+"""A file whose modification time is the creation of the pod. A container's restart does not change it."""
 
 
 def log_command(pod: str, namespace: str) -> list[RenderableType]:
-    """Return how to pass the server's log to ``doctor``. kubectl takes the first container, the server."""
+    """Return the command that passes the server's log to ``doctor``.
+
+    It names no container for the log, because kubectl takes the first one, which is the server.
+    """
     place = shlex.join([pod, "--namespace", namespace])
     return [
         "To see the server log, run this. If the server has restarted, add --previous to the first command:",
@@ -32,9 +35,10 @@ def log_command(pod: str, namespace: str) -> list[RenderableType]:
 
 
 def new_pod(pod: str, namespace: str, now: float, file: Path = _WRITTEN_FOR_THE_POD) -> list[RenderableType]:
-    """Return a note if the pod is new. Its sidecar then knows nothing about the time before.
+    """Return a note if the pod is less than an hour old, with the command that shows why the last one ended.
 
-    Kubernetes keeps the events of the last pod for an hour, by default.
+    The sidecar of a new pod knows nothing about the time before. By default, Kubernetes keeps the events of
+    the previous pod for an hour.
     """
     try:
         age = now - file.stat().st_mtime

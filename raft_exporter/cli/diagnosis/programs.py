@@ -10,19 +10,19 @@ from contextlib import suppress
 from typing import Final
 
 TIMEOUT: Final = 4.0
-"""Seconds."""
+"""Seconds after which a program is killed, unless the caller sets another timeout."""
 _LONGEST_LINE: Final = 1 << 20
 
 
 class ProgramOutput:
-    """The lines that a program prints. There are none if it is missing."""
+    """The lines that a program prints. There are none if the program is not installed."""
 
     def __init__(self, *command: str, timeout: float | None = None) -> None:
         self._command, self._timeout = command, TIMEOUT if timeout is None else timeout
         self.timed_out = False
 
     def __iter__(self) -> Iterator[bytes]:
-        """Run it. After the timeout, end with what it has printed."""
+        """Run the program, and yield its lines until it ends or the timeout is over."""
         null, pipe = subprocess.DEVNULL, subprocess.PIPE
         env = os.environ | {"SYSTEMD_COLORS": "0"}  # with 1, journalctl colours even its JSON
         with (
@@ -39,7 +39,7 @@ class ProgramOutput:
                 process.kill()
 
     def text(self) -> str:
-        """Run it, and return all lines."""
+        """Run the program, and return its whole output."""
         return b"".join(self).decode(errors="replace")
 
     def _end(self, process: subprocess.Popen[bytes]) -> None:

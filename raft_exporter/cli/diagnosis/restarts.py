@@ -28,13 +28,13 @@ _RESULTS: Final = {
     "resources": "systemd could not start the server: see systemctl status",
 }
 _SKIPPED: Final = re.compile(r"was skipped because|being skipped\.")
-"""systemd logs a skipped start with the id of a successful one."""
+"""Matches the message about a skipped start, which systemd logs with the id of a successful start."""
 _CONDITION: Final = re.compile(r"\((Condition\w+=.*)\)")
 _LIMIT: Final = 1000
 
 
 def restarts(service: HostService) -> list[Change]:
-    """Return the starts and the ends, oldest first."""
+    """Return each start and each end of the server that the journal has, oldest first."""
     units = [f"UNIT={unit['Id']}" for unit in service.units]
     return [*_changes(newest("_PID=1", *units, limit=_LIMIT)[::-1])] if units else []
 
@@ -70,7 +70,10 @@ def _exit(entry: JournalEntry) -> str:
 
 
 def _has_oom_kills() -> bool:
-    """With cgroup v1, systemd does not notice an OOM kill."""
+    """Return whether the kernel has killed any process for lack of memory since the boot.
+
+    With cgroup v1, systemd does not notice an OOM kill, and reports only SIGKILL.
+    """
     with suppress(OSError):
         return bool(re.search(r"(?m)^oom_kill [1-9]", Path("/proc/vmstat").read_text()))
     return False

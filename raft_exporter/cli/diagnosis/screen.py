@@ -14,9 +14,9 @@ from raft_exporter.cli.terminal import Terminal
 Section: TypeAlias = Sequence[RenderableType]
 
 _ROWS: Final = {True: 39, False: 15}
-"""The rows of the output with a problem, and without one. The prompt needs one more."""
+"""The rows that the output may use with a problem (True), and without one. The prompt needs one more."""
 _FEWEST_FOR_LOG: Final = {True: 8, False: 6}
-"""The log gets these rows even if the other sections fill the screen."""
+"""The rows that the log gets even if the other sections fill the screen, with and without a problem."""
 
 
 def show_sections(*sections: Section) -> None:
@@ -31,7 +31,10 @@ def show_sections(*sections: Section) -> None:
 
 
 def room_beside(*others: Section, has_problem: bool, servers: int = 1) -> Fits:
-    """Return the test whether a log fits beside the other sections. Several ``servers`` share the screen."""
+    """Return a function that tests whether a log section fits on one screen beside the ``others``.
+
+    If the output is about several ``servers``, they share the screen equally.
+    """
     terminal = Terminal()
 
     def rows(section: Section) -> int:

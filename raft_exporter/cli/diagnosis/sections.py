@@ -25,9 +25,9 @@ _PAST_PROBLEMS: Final = 3
 
 
 def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) -> Iterator[RenderableType]:
-    """Yield the effect, the present and the recent problems, and the hosts to look at.
+    """Yield the effect, the present and the recent problems, and the other hosts to look at.
 
-    ``is_brief``: leave out the recent problems while there is a present one.
+    With ``is_brief``, the recent problems are left out while there is a present one.
     """
     own, elsewhere = context.health, context.elsewhere
     past = past_problems(context.events or (), now)

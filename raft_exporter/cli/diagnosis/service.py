@@ -32,7 +32,10 @@ class ServerProcess(NamedTuple):
 
 
 class HostService(NamedTuple):
-    """A server with the properties of its units. It can lack both units and a process."""
+    """A server on this host: its program, the properties of its systemd units, and its process.
+
+    The units, the process, or both can be missing.
+    """
 
     program: str
     units: Sequence[Mapping[str, str]] = ()
@@ -40,20 +43,28 @@ class HostService(NamedTuple):
 
     @property
     def arguments(self) -> Sequence[str]:
-        """Its command line. It can hold secrets."""
+        """The server's command line. It can contain secrets."""
         if self.process:
             return self.process.arguments
         return [word for unit in self.units for word in _command_of(unit).split()]
 
     @property
     def process_folders(self) -> list[Path]:
-        """Its folders in /proc. A killed server that is blocked on its disk is known only to its unit."""
+        """The folders of the server's processes in /proc.
+
+        If no process was found, they come from the units: a killed server that is blocked on its disk is
+        known only to its unit.
+        """
         pids = [unit.get("MainPID", "0") for unit in self.units]
         return [self.process.folder] if self.process else [_PROC / pid for pid in pids if pid != "0"]
 
     @property
     def in_journal(self) -> list[str]:
-        """The options that select its log. systemd forgets a unit that is stopped and disabled."""
+        """The options of journalctl that select the server's log.
+
+        Without a unit, they select it by the program's name, because systemd forgets a unit that is stopped
+        and disabled.
+        """
         by_name = [f"--identifier={self.program}"] if self.program else []
         return [f"--unit={unit['Id']}" for unit in self.units] or by_name
 
@@ -81,7 +92,7 @@ def known_services(system: str | None) -> list[HostService]:
 
 
 def _present(services: Sequence[HostService]) -> list[HostService]:
-    """Return those that have a unit or a process. If none has, return those that have a log."""
+    """Return the services that have a unit or a process. If none has, return those that have a log."""
     logging = (each for each in services if newest(*each.in_journal, limit=1))
     return [each for each in services if each.units or each.process] or [*logging]
 

@@ -1,1 +1,4 @@
-"""``status --node``: one look at a cluster through its API, without a sidecar. It judges nothing."""
+"""The command ``status --node``: one look at a cluster through a server's API, without a sidecar.
+
+It shows only what the autopilot reports, and detects nothing by itself.
+"""

@@ -9,7 +9,7 @@ NO_LEADER: Final = "the server reports that it has no leader"
 
 
 class ListedServer(NamedTuple):
-    """One member. The autopilot reports ``healthy`` and the fields after it, which are None without it."""
+    """One member. ``healthy`` and the fields after it come from the autopilot, and are None without it."""
 
     name: str
     role: str
@@ -21,9 +21,10 @@ class ListedServer(NamedTuple):
 
 
 class Account(NamedTuple):
-    """The members of a cluster. ``fault`` says why the autopilot has not reported them.
+    """The autopilot state: the members and the failure tolerance, as the autopilot reports them.
 
-    With a fault, the members are those of one server's Raft configuration, or there are none.
+    If the autopilot has not reported them, ``fault`` says why. ``members`` then comes from one server's Raft
+    configuration, or is empty.
     """
 
     members: Sequence[ListedServer] = ()

@@ -1,4 +1,4 @@
-"""Asks Consul or Nomad for its members. Each server also tells them without a leader."""
+"""Asks Consul or Nomad for its members: from the autopilot, or without a leader from one server's list."""
 
 from __future__ import annotations
 
@@ -49,8 +49,8 @@ _PEERS: Final[Decoder[list[Id] | None]] = Decoder(list[Id] | None)
 
 
 async def autopilot_account(api: Api, region: str) -> Account:
-    """Return what the autopilot reports. ``region`` is Nomad's, or empty. NodeError if a request fails."""
-    # Without a leader, the request for the autopilot takes up to eight seconds.
+    """Return the autopilot state. ``region`` is the Nomad region, or empty. NodeError if a request fails."""
+    # Ask for the leader first: without one, the request to the autopilot takes up to eight seconds.
     if (await api.get(_in_region(LEADER, region))).body.strip() == b'""':
         return Account(fault=NO_LEADER)
     answer = await api.get(_in_region(AUTOPILOT, region))
@@ -79,10 +79,11 @@ async def autopilot_account(api: Api, region: str) -> Account:
 
 
 async def configured_members(api: Api, region: str) -> list[ListedServer]:
-    """Return the members in one server's own Raft configuration. The list is empty if it does not tell.
+    """Return the members in one server's own Raft configuration. Empty if the server does not report them.
 
-    A server without a leader may be unable to check a token. So it is also asked for only the addresses,
-    which need no permission. No member is called the leader, because a server still names one that has died.
+    A server without a leader may be unable to check a token. So a second request asks only for the addresses,
+    which needs no permission. No member is marked as the leader, because a server still names a leader that
+    has died.
     """
     named, addresses = await asyncio.gather(_with_names(api, region), _only_addresses(api, region))
     return named or addresses

@@ -31,7 +31,7 @@ _EXAMPLE: Final = "a URL such as https://vault.example.org:8200"
 
 
 def first_look(node: str, flags: TlsConfig, terminal: Terminal) -> None:
-    """Print the account of the server at a URL. Exit with 1 unless it comes from the autopilot.
+    """Print the members that the server at the URL ``node`` reports. Exit with 1 if the autopilot does not.
 
     ``flags`` has the TLS files from the command line.
     """
@@ -75,7 +75,7 @@ def _table(members: Sequence[ListedServer]) -> Table:
 
 
 def _next_step(members: Sequence[ListedServer]) -> list[str]:
-    """``setup`` needs systemd, so it does not work in a pod."""
+    """Return the lines that say how to add sidecars. Pods get other advice: ``setup`` needs systemd."""
     if any(_POD_ADDRESS.search(each.address) for each in members):
         return ["To add sidecars to these pods, see docs/kubernetes.md."]
     return [

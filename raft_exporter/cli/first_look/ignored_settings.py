@@ -1,7 +1,7 @@
-"""The settings of the shell that a system's own command uses, and the first look does not.
+"""Finds the shell's settings that a system's own command uses, but that ``status --node`` ignores.
 
-They explain why the first look fails in a shell where ``vault status`` works. Only their names are shown,
-because their values can be secrets.
+They explain why ``status --node`` can fail in a shell where ``vault status`` works. Only their names are
+shown, because their values can be secrets.
 """
 
 from __future__ import annotations
@@ -37,7 +37,10 @@ def ignored_settings(system: ServerSystem, url: str) -> str:
 
 
 def _proxies(url: str) -> list[str]:
-    """The systems' commands use no proxy for loopback, or for a host in NO_PROXY."""
+    """Return the names of the proxy variables that a system's own command would use for this URL.
+
+    Those commands use no proxy for loopback, or for a host in NO_PROXY.
+    """
     parts = urlsplit(url)
     if is_loopback(url) or proxy_bypass(parts.netloc):
         return []
@@ -46,7 +49,10 @@ def _proxies(url: str) -> list[str]:
 
 
 def _token_sources(system: ServerSystem) -> Iterator[str]:
-    """Consul prefers its token file to its variable. Vault and OpenBao prefer the variable to all others."""
+    """Yield the sources of a token that the system's own command would use, and ``status --node`` does not.
+
+    Consul prefers its token file to its variable. Vault and OpenBao prefer the variable to all other sources.
+    """
     has_variable = any(names.secret for names in system.variables)
     if system.name == "consul" and has_variable and os.environ.get("CONSUL_HTTP_TOKEN_FILE"):
         yield "CONSUL_HTTP_TOKEN_FILE (unset CONSUL_HTTP_TOKEN to use it)"

@@ -28,12 +28,15 @@ from raft_exporter.sources.node_api.vault_answers import SEAL_STATUS, ask_health
 from raft_exporter.sources.tls import tls_context
 
 _TIMEOUT: Final = 6.0
-"""Seconds for all requests up to the autopilot's answer."""
+"""Seconds for all requests together, up to and including the request to the autopilot."""
 _MEMBERS_TIMEOUT: Final = 2.0
-"""Further seconds for the members, if that answer is missing. The command then still ends within ten."""
+"""Further seconds to list the members if the autopilot does not answer.
+
+The command then still ends within ten seconds.
+"""
 _AGENTS: Final = {"consul", "nomad"}
 _FROM_BALANCER: Final = {502, 503, 504}
-"""The statuses with which a load balancer answers if no server passes its health check, or answers it."""
+"""The HTTP statuses with which a load balancer answers if it has no healthy server, or gets no answer."""
 _SETTINGS: Final = {
     "ca_file": "CACERT",
     "server_name": "TLS_SERVER_NAME",
@@ -89,7 +92,11 @@ async def look_at(url: str, flags: TlsConfig) -> Look:
 
 
 def _likely_system(url: str) -> ServerSystem:
-    """Return the system whose TLS settings apply: that of the address, of the port, or with a CA."""
+    """Guess the system at a URL before any request, to choose which variables give the TLS settings.
+
+    The best fit is the system whose address variable has this URL, then the one with this port, and then one
+    whose variables name a CA. The default is Vault.
+    """
 
     def fit(system: ServerSystem) -> tuple[bool, ...]:
         names = system.variables[0]
@@ -103,7 +110,10 @@ def _likely_system(url: str) -> ServerSystem:
 
 
 def _with_flags(tls: TlsConfig, flags: TlsConfig) -> TlsConfig:
-    """A certificate and its key belong together, so --cert-file also replaces the key of the shell."""
+    """Return the shell's TLS settings ``tls``, overridden by the command line's ``flags``.
+
+    A certificate and its key belong together, so --cert-file also replaces the shell's key.
+    """
     client = flags if flags.cert_file else tls
     return replace(
         tls, ca_file=flags.ca_file or tls.ca_file, cert_file=client.cert_file, key_file=client.key_file
@@ -150,7 +160,11 @@ def _failure(url: str, system: ServerSystem, reason: str) -> ClientError:
 
 
 def _with_remedy(error: NodeError | TimeoutError, system: ServerSystem, flags: TlsConfig) -> str:
-    """The client names the keys of a sidecar's configuration. Here, flags or variables take their place."""
+    """Return the text for a failed request, in the terms of ``status --node``.
+
+    The API client's errors name keys of a sidecar's configuration. This text names the flag or the variable
+    instead.
+    """
     if isinstance(error, TimeoutError):
         return f"no answer within {_TIMEOUT:g} s"
     texts = {

@@ -1,4 +1,4 @@
-"""Decides whether a URL gets the token of the shell, and explains a refusal."""
+"""Decides whether the shell's token may be sent to a URL, and explains what to set if a token is needed."""
 
 from __future__ import annotations
 
@@ -18,7 +18,11 @@ _OF_VAULT: Final = "read on sys/storage/raft/autopilot/state"
 
 
 def token_for(system: ServerSystem, url: str) -> Secret | None:
-    """Return the token for a URL. It goes only to the address in its own variable, or else to loopback."""
+    """Return the shell's token if it may be sent to ``url``, or None.
+
+    A token goes only to the address in the matching variable, such as VAULT_ADDR. If that variable is not
+    set, it goes only to a loopback address.
+    """
     if with_token := [names for names in system.variables if names.secret]:
         return next((names.secret for names in with_token if _is_address_of(names, url)), None)
     stored = stored_token(system) if _is_address_of(address_variables(system), url) else None

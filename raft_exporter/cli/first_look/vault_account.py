@@ -1,4 +1,4 @@
-"""Asks Vault or OpenBao for its members. Only the active server tells them."""
+"""Asks Vault or OpenBao for its members. Only the active server can report them."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _ANSWER: Final = Decoder(_Answer)
 
 
 async def autopilot_account(api: Api) -> Account:
-    """Return what the autopilot reports. NodeError if the request fails."""
+    """Return the autopilot state. NodeError if the request fails."""
     answer = await api.get(AUTOPILOT)
     if finds_no_active(answer):
         return Account(fault=NO_LEADER)

@@ -1,1 +1,5 @@
-"""The parts of the command ``setup``. ``plan.py`` decides what a host needs, and ``changes.py`` does it."""
+"""The parts of the command ``setup``.
+
+``processes.py`` finds the servers on this host. ``plan.py`` decides what their sidecars need, and changes
+nothing. ``changes.py`` turns the plans into changes, and ``next_steps.py`` prints the result.
+"""

@@ -22,7 +22,10 @@ _MONTH: Final = 30 * 86400.0
 
 
 def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
-    """Add the cluster's identity, its members and the warnings to a plan. SetupError if it can't work."""
+    """Check that the sidecar can read its server, and add the cluster's identity and members to the plan.
+
+    This also adds warnings, and decides whether a token must be created. SetupError if the plan can't work.
+    """
     system, joined = plan.system, options.joined.get(plan.system.name)
     other = SetupError(f"the {system.title} server on this host is not in the cluster of the join file")
     plan.identity = system.identity(plan.api)
@@ -56,7 +59,7 @@ def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
 
 
 def _is_renewed(plan: SidecarPlan) -> bool:
-    """Return whether an unfinished run has created a token that works."""
+    """Return whether an earlier, unfinished run of ``setup`` has already created a new token that works."""
     return plan.files.old_token is not None and bool(plan.system.accessor(plan.with_token))
 
 
@@ -90,7 +93,10 @@ def _how_to_fix_token(plan: SidecarPlan, token: Content, options: SetupOptions) 
 
 
 def _about_token(plan: SidecarPlan) -> Iterator[str]:
-    """Yield what is wrong with the sidecar's permissions. SetupError for a new token with all rights."""
+    """Yield a warning for each problem with the sidecar's token: too few or too many rights, or its expiry.
+
+    SetupError if a new token has all rights.
+    """
     system, token, api = plan.system, plan.files.wanted.get(NODE_TOKEN), plan.with_token
     if lacking := " and ".join(system.lacking(api)):
         hint = f"its token needs the policy {POLICY}" if token else _how_to_add_token(plan)

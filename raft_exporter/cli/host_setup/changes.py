@@ -42,13 +42,13 @@ from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.units import PLAIN, Unit
 
 _REPLICATED_WITHIN: Final = 15.0
-"""Seconds until each server knows a new token or rule."""
+"""Seconds to wait at most until the local server knows a new token or policy rule."""
 _PAIR: Final = CERT, KEY
 _INSTALL: Final = "install the package, or follow the page Installation of the docs"
 
 
 class SetupChange(NamedTuple):
-    """What is shown before a change, and the function that makes it."""
+    """One change to the host or the cluster: the text that announces it, and the function that makes it."""
 
     text: str
     make: Callable[[], object]
@@ -72,7 +72,10 @@ class _User(NamedTuple):
 
 
 def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[SetupChange]:
-    """Return the changes. The configuration comes late, because it marks a sidecar as set up."""
+    """Return the changes for these plans, in the order in which they must be made.
+
+    The configuration file comes after the tokens and TLS files, because it marks a sidecar as set up.
+    """
     user = _user()
     changes = [change for plan in plans for change in _files(plan, user)]
     if join_file is not None:
@@ -97,7 +100,10 @@ def delete_old_versions(plan: SidecarPlan) -> None:
 
 
 def _edit_config(plan: SidecarPlan, group: int) -> None:
-    """Add the key. The old version shows a later run that the sidecar may still need its restart."""
+    """Add the key for the write probe to an existing configuration, and keep a copy of the old version.
+
+    If this run fails, that copy shows the next run that the sidecar may still need its restart.
+    """
     path = plan.unit.config
     write_file(old_version(path), read_text(path), group)
     rewrite_file(path, plan.edited_config)
@@ -198,7 +204,8 @@ def _join_file(plans: Sequence[SidecarPlan], path: Path) -> Iterator[SetupChange
     def text() -> str:
         return join_text({plan.system.name: plan.shared() for plan in plans})
 
-    wanted = text()  # it fails before any change if the other hosts can't join
+    # If the other hosts can't join, this raises an error before anything has changed.
+    wanted = text()
     is_current = os.path.lexists(path) and _existing_join_text(path) == wanted
     if not is_current or any(plan.administrator for plan in plans):
         yield SetupChange(f"write {path}, for the other hosts", lambda: write_file(path, text()))

@@ -1,4 +1,7 @@
-"""Requests to the API of a server. They use no proxy and follow no redirect, so a token goes nowhere else."""
+"""Sends the requests of ``setup`` to a server's API.
+
+They use no proxy and follow no redirect, so a token reaches no other host.
+"""
 
 from __future__ import annotations
 
@@ -19,12 +22,12 @@ from raft_exporter.web.client import cause_of
 
 _TIMEOUT: Final = 5.0
 _ANSWER_TIMEOUT: Final = 20.0
-"""Consul and Nomad hold a request for some seconds while they have no leader."""
+"""Seconds to wait for a response. Consul and Nomad hold a request for a while if they have no leader."""
 _MAX_BODY: Final = 4 << 20
 
 
 class ServerAnswer(NamedTuple):
-    """The status of a response, and its JSON. A body that is no JSON is a text."""
+    """The status of a response, and its decoded JSON. If the body is not JSON, ``body`` is its text."""
 
     status: int
     body: Any

@@ -29,16 +29,19 @@ _RANDOM: Final = "setup"
 
 @dataclass
 class SidecarFiles:
-    """The files that a configuration names. Each mapping has the names of ``FILE_NAMES`` as its keys."""
+    """The secrets and TLS files of one sidecar: where they are, what they contain, and what they should.
+
+    The keys of each mapping are names from ``FILE_NAMES``.
+    """
 
     paths: Mapping[str, Path]
     given: Mapping[str, Content]
-    """From the options, the join file or the shell."""
+    """The contents that the user has supplied: in the options, the join file or the shell's variables."""
     existing: Mapping[str, Content]
     old: Mapping[str, Content]
-    """The versions that an unfinished run has kept."""
+    """The previous contents that an earlier, unfinished run of ``setup`` has kept beside the files."""
     wanted: dict[str, Content]
-    """What the sidecar will have."""
+    """The contents that the files will have after this run."""
 
     @property
     def missing(self) -> list[str]:
@@ -47,24 +50,24 @@ class SidecarFiles:
 
     @property
     def replaced(self) -> dict[str, Content]:
-        """The old version of each file that gets a new one, also in an unfinished run."""
+        """The old content of each file that this run replaces, or that an unfinished run has replaced."""
         changed = {name: each for name, each in self.existing.items() if self.wanted[name].text != each.text}
         return changed | {name: each for name, each in self.old.items() if name in self.wanted}
 
     @property
     def old_token(self) -> Content | None:
-        """The token before its replacement. None until a new one exists."""
+        """The token that is being replaced. None if there is no replacement, or no new token yet."""
         old = self.replaced.get(NODE_TOKEN)
         return old if old and old.text != self.wanted[NODE_TOKEN].text else None
 
     @property
     def differing(self) -> list[str]:
-        """The files that stay, although the user has given others."""
+        """The existing files that stay as they are, although the user has supplied a different content."""
         return [name for name, each in self.wanted.items() if self.given.get(name, each).text != each.text]
 
     @property
     def has_new_secrets(self) -> bool:
-        """Whether no other host can have its secrets yet."""
+        """Whether this run has generated a secret, which no other host can have yet."""
         return any(each.origin == _RANDOM for each in self.wanted.values())
 
 
@@ -74,7 +77,11 @@ def kind_of(name: str) -> str:
 
 
 def choose(paths: Mapping[str, Path], given: Mapping[str, Content], replace: Collection[str]) -> SidecarFiles:
-    """Read the files at ``paths``. A given file is used if it is missing, or of a kind to ``replace``."""
+    """Read the files at ``paths``, and decide what each one should contain.
+
+    A ``given`` content is used if its file is missing, or if its kind is in ``replace``. A secret that is
+    neither given nor on disk gets a new random value.
+    """
     names = {name for kind in replace for name in KINDS[kind]}
     existing = _read(paths, may_be_broken=names)
     if not {CERT, KEY} <= existing.keys() and {CERT, KEY} <= given.keys():

@@ -1,4 +1,4 @@
-"""The secrets and TLS files of a sidecar."""
+"""Reads and writes the secrets and TLS files of a sidecar. Each write is atomic."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
 SECRET: Final = "sidecars.secret"  # noqa: S105 - the name of the file
 CA, CERT, KEY = "ca.pem", "client.pem", "client.key"
 OWN_SECRETS: Final = (SECRET, WEB_TOKEN)
-"""Random texts that all sidecars of a cluster share."""
+"""The files with random secrets that ``setup`` generates, and that all sidecars of a cluster share."""
 TLS_FILES: Final = (CA, CERT, KEY)
 FILE_NAMES: Final = (*OWN_SECRETS, *TLS_FILES, NODE_TOKEN)
 
@@ -33,7 +33,7 @@ _BLOCK: Final = re.compile(r"-----BEGIN ([A-Z ]+)-----\n[^-]+\n-----END \1-----"
 
 @dataclass(frozen=True)
 class Content:
-    """The text of a file, and how a message names where it is from."""
+    """The text of a file, and its ``origin``: the words by which messages say where the text came from."""
 
     text: str = field(repr=False)
     origin: str
@@ -70,7 +70,10 @@ def read_secret(path: Path) -> Content:
 
 
 def read_pem(name: str, path: Path) -> Content:
-    """Read only the key, or only the certificates. So a CA's key in the same file is never copied."""
+    """Read only the private key (if ``name`` is ``KEY``), or else only the certificates, from a PEM file.
+
+    So a CA's key that is in the same file as its certificate is never copied.
+    """
     kind = "PRIVATE KEY" if name == KEY else "CERTIFICATE"
     text = "\n".join(map(str.strip, read_text(path).splitlines()))
     blocks = [block[0] for block in _BLOCK.finditer(text) if block[1].endswith(kind)]
@@ -114,9 +117,10 @@ def _write_through(path: Path, text: str) -> None:
 
 
 def replace_together(old: Mapping[Path, str], new: Mapping[Path, str], group: int) -> None:
-    """Replace a certificate and its key, so that they match at each moment. The mappings have their texts.
+    """Replace a certificate and its key, so that the two files match at every moment.
 
-    Meanwhile, both are links to one file, in which OpenSSL finds the part that it needs.
+    ``old`` and ``new`` have the text of each file. During the change, both paths are links to one file with
+    both parts, in which OpenSSL finds the part that it needs. That file is replaced in one step.
     """
     both = next(iter(new)).with_name("client.setup-both")
     write_file(both, "".join(old.values()), group)

@@ -1,4 +1,7 @@
-"""The file with which the other hosts join. It is JSON, and contains secrets."""
+"""Reads and writes the join file, with which ``setup`` passes settings and secrets to the other hosts.
+
+The file is JSON, and must be kept secret.
+"""
 
 from __future__ import annotations
 
@@ -27,10 +30,10 @@ class SharedSettings:
     members: list[str]
     files: dict[str, str] = field(repr=False)
     restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
-    """Seconds. Versions before 0.7.0 write neither this nor the following field."""
+    """The restart time in seconds. Versions before 0.7.0 write neither this nor ``expected_voters``."""
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
     write_probe: bool | UnsetType = UNSET
-    """Only in the file of a sidecar with the write probe. Versions before 0.8.0 ignore it."""
+    """True if the sidecar has the write probe, and otherwise not written. Versions before 0.8.0 ignore it."""
 
 
 class _JoinFile(Struct):
@@ -44,7 +47,10 @@ def join_text(systems: dict[str, SharedSettings]) -> str:
 
 
 def read_join_file(path: Path) -> dict[str, SharedSettings]:
-    """Return the settings by system. SetupError, which shows nothing of the file, if it is not complete."""
+    """Return the settings in a join file, by system.
+
+    SetupError if the file is not complete. The error shows nothing of the content, which is secret.
+    """
     fault = SetupError(f"{path}: expected a complete join file, as raft-exporter setup --export writes it")
     try:
         systems = msgspec.json.decode(read_text(path), type=_JoinFile).raft_exporter_join

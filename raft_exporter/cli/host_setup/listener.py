@@ -24,13 +24,13 @@ from raft_exporter.web.client import cause_of
 
 _LOCAL_NAMES: Final = {"localhost", "127.0.0.1", "::1"}
 _OF_A_SERVER: Final = re.compile(r"server\.[^.]+\..+")
-"""With this name, Consul and Nomad accept a certificate on their Raft port."""
+"""Matches the name that makes Consul and Nomad accept a certificate as a server's on their Raft port."""
 _NO_TLS: Final = {"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG"}
-"""How OpenSSL fails if the answer is plain HTTP."""
+"""The reasons with which OpenSSL fails if a listener answers in plain HTTP."""
 
 
 class Listener(NamedTuple):
-    """The API of a local server. ``files`` are the TLS files that it needs."""
+    """The API of a local server, and the TLS ``files`` that a client needs for it."""
 
     api: ServerConnection
     files: Mapping[str, Content]
@@ -105,7 +105,10 @@ def _listener(system: ServerSystem, address: str, files: Mapping[str, Content]) 
 def with_tls(
     system: ServerSystem, api: ServerConnection, files: Mapping[str, Content], *, verify: bool = True
 ) -> ServerConnection:
-    """Return a connection with these TLS files, after a test. TlsFilesError if another file can help."""
+    """Return a connection that uses these TLS files, after testing it with one request.
+
+    TlsFilesError if the test fails in a way that a different CA or client certificate could fix.
+    """
     api = api._replace(
         context=_context({name: files[name] for name in TLS_FILES if name in files}, verify=verify)
     )
@@ -165,7 +168,10 @@ def _needs_certificate(url: str, client: Content | None) -> SetupError:
 
 
 def _server_name(names: list[str], url: str) -> str | None:
-    """Return a name that the certificate has. None if it has the host of the URL."""
+    """Return the name to verify in a certificate that has these ``names``.
+
+    None if the certificate has the host of the URL, so that no other name is needed.
+    """
     if urlsplit(url).hostname in names:
         return None
     return next((name for name in names if name not in _LOCAL_NAMES), names[0]).replace("*", "any")
@@ -179,7 +185,10 @@ def _first_certificate(chain: Content) -> bytes:
 
 
 def _context(files: Mapping[str, Content], *, verify: bool = True) -> ssl.SSLContext:
-    """Return the context that the sidecar will have. The module ``ssl`` loads a key only from a file."""
+    """Return the TLS context that the sidecar will have with these files.
+
+    They are written to a temporary folder, because the module ``ssl`` loads a key only from a file.
+    """
     with tempfile.TemporaryDirectory() as folder:
         paths = {name: Path(folder, name) for name in files}
         for name, path in paths.items():

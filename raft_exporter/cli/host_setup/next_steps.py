@@ -89,7 +89,7 @@ def warn(*texts: str) -> None:
 
 
 def old_token(plan: SidecarPlan) -> Iterator[str]:
-    """Yield the lines about a replaced token that still works."""
+    """Yield the lines that say how to revoke the replaced token, if it still works."""
     old = plan.files.old_token
     if old and (accessor := plan.system.accessor(plan.connection_with(old))):
         yield f"When all hosts have the new token for {plan.system.title}, revoke the old one:"
@@ -97,7 +97,10 @@ def old_token(plan: SidecarPlan) -> Iterator[str]:
 
 
 def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collection[str]) -> Iterator[str]:
-    """Yield the lines about the join file. ``replace`` has the kinds of files that have changed."""
+    """Yield the lines that say how to use the join file on the other hosts.
+
+    ``replace`` has the kinds of files that have changed, which the other hosts must replace too.
+    """
     options = "".join(f" --replace {kind}" for kind in sorted(replace))
     yield f"Copy {join_file.absolute()} to {_other_servers(plans)}, and run there:"
     yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}{options}"

@@ -14,7 +14,11 @@ from raft_exporter.web.client import SidecarClient
 
 
 def refuse_second_secret(plan: SidecarPlan) -> None:
-    """Raise SetupError if another member has a sidecar. It would reject the reports of this one."""
+    """Raise SetupError if another member already has a sidecar.
+
+    This is for a plan with new secrets. The existing sidecar has different ones, and would reject the
+    reports.
+    """
     hosts = [host for host in plan.hosts if not is_this_host(host)]
     with ThreadPoolExecutor() as pool:
         answers = pool.map(lambda host: _has_sidecar(plan, host), hosts)
@@ -27,7 +31,10 @@ def refuse_second_secret(plan: SidecarPlan) -> None:
 
 
 def _has_sidecar(plan: SidecarPlan, host: str) -> bool:
-    """The port can differ from that of this host if one of them has a second system."""
+    """Return whether a sidecar of this cluster answers on ``host``.
+
+    The first two usual ports are tried too: the port can differ if one of the hosts runs a second system.
+    """
     for port in dict.fromkeys((plan.port, *USUAL_PORTS[:2])):
         with suppress(ClientError):
             members = SidecarClient(f"http://{join_address(host, port)}").cluster().members

@@ -90,7 +90,10 @@ def units_without_server(servers: Sequence[LocalServer]) -> list[Unit]:
 
 
 def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
-    """Return whether an existing configuration is for this server. One that names no server may be."""
+    """Return whether the existing sidecar with this unit and configuration monitors ``server``.
+
+    If the configuration has no API URL, only the plain unit is assumed to do so.
+    """
     url = urlsplit(config.node.api.url or "")
     if unit.instance in SERVER_SYSTEMS:
         return unit.instance == server.system.name
@@ -102,11 +105,16 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
 
 
 def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
-    """Return the plan for a sidecar that has a configuration. In it, only the write probe can change."""
+    """Return the plan for a sidecar that already has a configuration.
+
+    ``setup`` can replace its secrets and TLS files. In the configuration itself, it only adds the write
+    probe.
+    """
     api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
-    # A file with another name has another source, such as an agent, or is a secret in the place of its file.
+    # A file at a path that ``setup`` would not choose belongs to something else, such as an agent. The "path"
+    # may even be a secret that was pasted in place of its file.
     foreign = {name for name, path in paths.items() if path != own_paths(unit)[name]}
     if any(not paths[name].exists() for name in foreign):
         raise SetupError(f"{unit.config} names a file that is missing: see raft-exporter check-config")
@@ -144,7 +152,10 @@ def _configured_paths(unit: Unit, config: Config) -> dict[str, Path]:
 
 
 def _of_shell(system: ServerSystem, options: SetupOptions, warnings: list[str]) -> dict[str, Content]:
-    """Return the shell's TLS files. A sidecar that has its own does not depend on them."""
+    """Return the TLS files that the shell's variables name, for a sidecar that already has its own.
+
+    Such a sidecar does not need them. So an error is only a warning, unless the files are to be replaced.
+    """
     try:
         return shell.tls_files(system)
     except SetupError as error:
@@ -165,7 +176,7 @@ def _require_tls_files(files: SidecarFiles, options: SetupOptions) -> None:
 def _how_to_get(
     name: str, system: ServerSystem, unit: Unit, config: Config | None, options: SetupOptions
 ) -> str:
-    """Return how ``setup`` gets a TLS file that works."""
+    """Return the advice on how to give ``setup`` a working version of the TLS file ``name``."""
     prefix = system.variables[0].prefix
     variables = (
         f"{prefix}CACERT to the server's CA" if name == CA else f"{prefix}CLIENT_CERT and {prefix}CLIENT_KEY"

@@ -1,7 +1,7 @@
-"""Finds the servers on this host, in /proc.
+"""Finds the running servers on this host, in /proc.
 
 A running process shows where it listens and where its data is, whatever the format of its configuration. The
-API would not do: a Vault standby reports the settings of the active server.
+API can't be used for that, because a Vault standby reports the settings of the active server.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.runtime.errors import SetupError
 
 _RAFT_FILE: Final = re.compile(r"(.+)/raft/(raft\.db|wal/[^/]+)")
-"""Only a server with Raft storage has such a file open. A client agent and a command do not."""
+"""Matches the Raft log, which only a server with Raft storage has open: no client agent, and no command."""
 _LISTENING: Final = "0A"
 
 
 class LocalServer(NamedTuple):
-    """A running server. ``data_dir`` is empty if it has that path only in its container."""
+    """A running server. ``data_dir`` is empty if its data directory exists only inside its container."""
 
     system: ServerSystem
     listeners: tuple[tuple[str, int], ...]
@@ -77,7 +77,7 @@ def _open_files(process: Path) -> Iterator[tuple[str, Path]]:
 
 
 def _listeners(proc: Path) -> Iterator[tuple[str, tuple[str, int]]]:
-    """Yield each listening socket as its link in /proc names it, with the host and port that reach it."""
+    """Yield each listening TCP socket: its name in a process's ``fd`` folder, and a host and port for it."""
     for table in filter(Path.exists, (proc / "net/tcp", proc / "net/tcp6")):
         for fields in map(str.split, table.read_text().splitlines()[1:]):
             if fields[3] == _LISTENING:

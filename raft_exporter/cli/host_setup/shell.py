@@ -1,4 +1,7 @@
-"""The administrator's shell: the variables and files that the system's own command uses."""
+"""Reads the administrator's address, token and TLS files from the shell, as the system's own command does.
+
+``setup`` needs them to create the sidecar's policy and token.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,11 @@ from raft_exporter.sources.tls import tls_context
 
 
 class Administrator(NamedTuple):
-    """The connection with the administrator's token. ``policy``: the rules that the cluster already has."""
+    """A connection to the cluster with the administrator's token.
+
+    ``policy`` has the rules of the cluster's existing policy named raft-exporter, or is None if there is
+    none.
+    """
 
     system: ServerSystem
     api: ServerConnection
@@ -35,7 +42,10 @@ class Administrator(NamedTuple):
         return self.policy is not None and self.system.is_read_only_policy(self.policy)
 
     def rules(self, *, write_probe: bool) -> str:
-        """Return the rules that the policy will have. Only a new policy or our read-only one gets a rule."""
+        """Return the rules that the policy will have after ``setup``.
+
+        The rule for the write probe is added only to a new policy, or to our unchanged read-only policy.
+        """
         rules = self.system.policy if self.policy is None else self.policy
         if write_probe and self.system.is_read_only_policy(rules):
             return f"{rules.rstrip()}\n{self.system.probe_rule}"

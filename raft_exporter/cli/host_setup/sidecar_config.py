@@ -19,12 +19,12 @@ from raft_exporter.config.durations import format_duration
 from raft_exporter.runtime.errors import ConfigError
 
 RESTART_TIME: Final = 300.0
-"""Seconds, unless an option or the join file has another time."""
+"""The ``cluster.restart_time`` that ``setup`` writes, unless an option or the join file has another one."""
 _PLAIN: Final = re.compile(r"(/|https?://|[a-z]+[-./])[\w./:-]*\w", re.ASCII)
-"""Texts that YAML does not read as a number, a boolean or a structure."""
+"""Matches the texts that need no quotes, because YAML reads them as strings."""
 WRITE_PROBE_LINE: Final = "write_probe: true # a write that changes no data, about every 5 s"
 _READ_ONLY: Final = re.compile(rf"(?m)(?<={re.escape(NODE_TOKEN)}) # read-only(?=\r?$)")
-"""Our comment on the token, which is wrong with the write probe."""
+"""Matches the comment "read-only" that ``setup`` writes beside the token. The write probe makes it wrong."""
 
 
 def configuration_text(
@@ -79,10 +79,10 @@ def configuration_text(
 
 
 def with_write_probe(text: str) -> str | None:
-    """Return a valid configuration with ``node.api.write_probe: true``, or None if its layout prevents that.
+    """Return the configuration ``text`` with ``node.api.write_probe: true``, or None if that fails.
 
-    It edits the text, so that the user's comments and layout stay. Then it verifies that no other setting
-    has changed.
+    The function edits the text, so that the user's comments and layout stay. Then it verifies that no other
+    setting has changed.
     """
     with suppress(KeyError, yaml.YAMLError, ConfigError):
         old, edited = configuration.parse(text, ""), _READ_ONLY.sub("", _with_key(text))

@@ -22,7 +22,10 @@ from raft_exporter.runtime.units import Unit
 
 
 class SetupOptions(NamedTuple):
-    """What the user gives. ``joined`` is the join file, by system. ``replace`` has kinds of files."""
+    """The user's input to ``setup``.
+
+    ``joined`` is the content of the join file, by system. ``replace`` has the values of ``--replace``.
+    """
 
     cluster: str | None
     token: Content | None
@@ -44,7 +47,7 @@ class SetupOptions(NamedTuple):
 
 @dataclass
 class SidecarPlan:
-    """The sidecar of one server."""
+    """What ``setup`` has decided for the sidecar of one server. Several modules fill it in, step by step."""
 
     system: ServerSystem
     unit: Unit
@@ -53,27 +56,27 @@ class SidecarPlan:
     api: ServerConnection
     files: SidecarFiles
     settings: ClusterConfig = field(default_factory=ClusterConfig)
-    """The section ``cluster`` of its configuration."""
+    """The section ``cluster`` of the sidecar's configuration."""
     config_text: str = ""
-    """Empty if the configuration exists."""
+    """The text of the new configuration file. Empty if the sidecar already has one."""
     identity: list[str] = field(default_factory=list)
     members: Mapping[str, bool] = field(default_factory=dict)
-    """Whether each Raft address votes. It can be empty until the sidecar has a token."""
+    """The Raft address of each member, with whether it votes. It can be empty until there is a token."""
     administrator: Administrator | None = None
-    """Set if a token must be created."""
+    """The administrator's connection if ``setup`` must create a token. Otherwise, None."""
     warnings: list[str] = field(default_factory=list)
     write_probe: bool = False
     """Whether the sidecar will send the write probe."""
     why_no_write_probe: str = ""
-    """Set if the write probe is wanted, and the server can't have it."""
+    """Why the server can't have the write probe, although it is wanted. Otherwise, empty."""
     policy_editor: Administrator | None = None
-    """Set if the existing policy must get the rule for the write probe."""
+    """The administrator's connection if the existing policy needs the write probe's rule. Otherwise, None."""
     edited_config: str = ""
     """The existing configuration with the key for the write probe. Empty if that file stays as it is."""
 
     @property
     def turns_on_write_probe(self) -> bool:
-        """Whether an existing sidecar gets the key or the permission, also in an unfinished run."""
+        """Whether this run, or an unfinished one, adds the write probe to a sidecar that already exists."""
         is_unfinished = self.write_probe and old_version(self.unit.config).exists()
         return not self.config_text and bool(self.edited_config or self.policy_editor or is_unfinished)
 
@@ -90,7 +93,7 @@ class SidecarPlan:
 
     @property
     def with_token(self) -> ServerConnection:
-        """The connection that the sidecar will have."""
+        """The connection to the local server with the token that the sidecar will have."""
         return self.connection_with(self.files.wanted.get(NODE_TOKEN))
 
     def connection_with(self, token: Content | None) -> ServerConnection:
@@ -98,7 +101,7 @@ class SidecarPlan:
         return self.api._replace(token_header=self.system.token_header, token=token.token if token else None)
 
     def shared(self) -> SharedSettings:
-        """Return what the other hosts need."""
+        """Return the settings and files that the other hosts need, for the join file."""
         wanted = self.files.wanted
         if not wanted.keys() >= set(OWN_SECRETS):
             raise SetupError(

@@ -1,4 +1,4 @@
-"""Whether the systemd of this host is one that the unit is made for."""
+"""Warns if the systemd of this host is older than the version for which the unit is written."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _MINIMUM: Final = 250
 
 
 def systemd_warnings() -> Iterator[str]:
-    """Yield a warning for an old systemd. A missing one is an error later."""
+    """Yield a warning if systemd is too old. If it is missing, a later step reports that as an error."""
     command = ("systemctl", "--version")
     try:
         output = subprocess.run(command, capture_output=True, check=False).stdout  # noqa: S603

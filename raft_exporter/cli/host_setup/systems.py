@@ -25,21 +25,24 @@ _AGENT_PERMISSIONS: Final = {"agent:read": "/v1/agent/self", "node:read": "/v1/a
 
 
 class ServerSystem(ABC):
-    """A system. Its methods raise SetupError if a request fails."""
+    """What ``setup`` knows about one system, such as Vault. Methods raise SetupError if a request fails.
+
+    Methods about "a token" mean the token of the connection ``api``.
+    """
 
     name: str
     title: str
     program: str
     token_header: str
     variables: tuple[Variables, ...]
-    """Those of its command. The first that is set applies."""
+    """The sets of environment variables that the system's own command reads. The first one set applies."""
     api_ports: tuple[int, ...]
     other_ports: tuple[int, ...]
-    """The usual ports without the API. The server would log a request to them."""
+    """The system's usual ports that have no API. ``setup`` avoids them, because the server logs a request."""
     default_address: str
-    """Where its command connects without a variable."""
+    """The address to which the system's own command connects if no variable is set."""
     revoke: str
-    """The command that revokes a token, without the accessor."""
+    """The command that revokes a token. The token's accessor must be added at its end."""
     write_request: WriteRequest
     """The request of the write probe."""
     probe_cost = ""
@@ -110,7 +113,7 @@ class ServerSystem(ABC):
 
     @abstractmethod
     def identity(self, api: ServerConnection) -> list[str]:
-        """Return texts that no other cluster has. It needs no token."""
+        """Return texts that identify the cluster, such as its id or its servers. This needs no token."""
 
     @abstractmethod
     def needs_token(self, api: ServerConnection) -> bool:
@@ -138,11 +141,14 @@ class ServerSystem(ABC):
 
     @abstractmethod
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
-        """Return a new token for the sidecars. ``has_own_policy``: the cluster's policy is ours."""
+        """Create a token for the sidecars, and return it.
+
+        ``has_own_policy`` is whether the cluster's policy has our rules, and was not changed by its users.
+        """
 
 
 class _Vault(ServerSystem):
-    """Requests name no namespace: the policy and the token must be in the root namespace."""
+    """Vault. Requests name no namespace, because the policy and the token must be in the root namespace."""
 
     name, title, program = "vault", "Vault", "vault"
     token_header = "X-Vault-Token"  # noqa: S105 - the name of the header
@@ -187,7 +193,7 @@ class _Vault(ServerSystem):
         return _unix_time(token.get("issue_time")) + limit if limit and isinstance(limit, int) else inf
 
     def _policies(self, api: ServerConnection) -> list[str]:
-        """The default policy allows writes only to the token's own data."""
+        """Return the token's policies without ``default``, which can write only the token's own data."""
         token = self._own_token(api)
         names = (*(token.get("policies") or ()), *(token.get("identity_policies") or ()))
         return [str(name) for name in names if name != "default"]
@@ -222,11 +228,13 @@ class _OpenBao(_Vault):
 
 
 class _Agent(ServerSystem):
+    """What Consul and Nomad have in common."""
+
     permissions: Mapping[str, str]
-    """A request for each permission of the policy."""
+    """The path of a request that tests each permission of the policy."""
 
     def identity(self, api: ServerConnection) -> list[str]:
-        """Without a token, only the addresses of the servers identify a cluster."""
+        """Return the addresses of the servers. Without a token, nothing else identifies the cluster."""
         peers = api.call("GET", "/v1/status/peers")
         if not isinstance(peers, list) or not peers:
             raise SetupError(f"{self.title} at {api.url} names no servers: has it joined its cluster?")
@@ -236,7 +244,10 @@ class _Agent(ServerSystem):
         return bool(self.lacking(api))
 
     def lacking(self, api: ServerConnection) -> list[str]:
-        """Without node:read, Consul answers with an empty list."""
+        """Return the permissions whose test request fails or returns nothing.
+
+        Without node:read, Consul does not refuse the request, but answers with an empty list.
+        """
         answers = {permission: api.send("GET", path) for permission, path in self.permissions.items()}
         return [
             permission for permission, answer in answers.items() if answer.status != 200 or not answer.body
@@ -266,7 +277,7 @@ class _Consul(_Agent):
         return "global-management" in self._policies(api)
 
     def reports_data_dir(self, api: ServerConnection) -> bool:
-        """Consul reports a relative path as it is."""
+        """Return whether Consul reports an absolute data directory. It does not resolve a relative one."""
         settings = _object(_object(api.send("GET", "/v1/agent/self").body).get("DebugConfig"))
         return str(settings.get("DataDir")).startswith("/")
 
@@ -373,4 +384,4 @@ def _unless_missing(api: ServerConnection, path: str, *keys: str) -> str | None:
 
 
 SERVER_SYSTEMS: Final = {each.name: each for each in (_Consul(), _Nomad(), _Vault(), _OpenBao())}
-"""In the order in which the sidecars of one host get their ports."""
+"""The systems that ``setup`` supports, in the order in which the sidecars of one host get their ports."""

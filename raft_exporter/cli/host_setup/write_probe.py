@@ -13,9 +13,9 @@ from raft_exporter.runtime.errors import SetupError, system_reason
 
 
 def probe_error(plan: SidecarPlan) -> SetupError | None:
-    """Send one write probe with the sidecar's token, and return its error.
+    """Send one write probe with the sidecar's token, and return its error, or None if it works.
 
-    The token can't read its own policy. So only this request shows whether it has the permission.
+    The token can't read its own policy, so only this request shows whether it has the permission.
     """
     try:
         plan.system.send_write_probe(plan.with_token)
@@ -42,7 +42,8 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
         if options.wants_write_probe(system.name) or options.token:
             _check_token(plan, options)
     elif administrator.can_add_probe_rule:
-        # Also without the option: the old token may have had the permission from another policy.
+        # Add the rule even without --write-probe. The old token may have had the permission from another
+        # policy, which the new token lacks.
         plan.policy_editor = administrator
     elif administrator.keeps_other_policy:
         plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
