@@ -13,7 +13,10 @@ from raft_exporter.demo.writer import Write
 _SHORTEST: Final = 60.0
 _LONGEST: Final = 300.0
 _BEFORE_FAULT: Final = 10.0
-"""The chart grows from the shortest to the longest period, to keep these seconds before the latest fault."""
+"""Seconds before the latest fault that the chart shows.
+
+To keep them visible, the chart's period grows from ``_SHORTEST`` up to ``_LONGEST`` seconds.
+"""
 _PAGER: Final = "Alertmanager: pager"
 
 

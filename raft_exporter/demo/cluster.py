@@ -176,7 +176,7 @@ class ProcessGroup(ABC):
 class RaftNode(Process, ABC):
     """A process that embeds hashicorp/raft, with its Raft ``address`` and the base ``url`` of its HTTP API.
 
-    ``before`` is a command that starts it, such as in a network namespace.
+    ``before`` is a prefix for its command line, for example to run it in a network namespace.
     """
 
     def __init__(self, node_id: str, address: str, url: str, home: Path, before: Sequence[str] = ()) -> None:
@@ -235,9 +235,10 @@ class RaftNode(Process, ABC):
 
 
 class SidecarProcess(Process):
-    """A sidecar. ``program`` are the arguments of Python that run raft-exporter.
+    """A sidecar as a child process, which listens on ``host`` and ``port``.
 
-    It listens on ``host``. ``before`` is a command that starts it, such as in a network namespace.
+    ``program`` has the arguments with which Python runs raft-exporter. ``before`` is a prefix for the command
+    line, for example to run it in a network namespace.
     """
 
     def __init__(
@@ -275,7 +276,7 @@ _N = TypeVar("_N", bound=RaftNode)
 
 
 class RaftCluster(ProcessGroup, Generic[_N]):
-    """Raft nodes, and a sidecar for each. ``home`` takes all files."""
+    """Raft nodes, and a sidecar for each. All their files are in the directory ``home``."""
 
     sidecar_module = "raft_exporter.demo.network"
     """The Python module that runs each sidecar."""
@@ -336,9 +337,10 @@ class RaftCluster(ProcessGroup, Generic[_N]):
         flags: Sequence[str],
         config: dict[str, Any],
     ) -> None:
-        """Add the sidecar of a node; ``urls`` are those of all sidecars by node.
+        """Add the sidecar of a node. ``urls`` has the URL of each node's sidecar.
 
-        Without ``--url``, commands must never reach it: they are for the sidecar of this host.
+        The sidecar gets no Unix socket. A command without ``--url`` is meant for the real sidecar of this
+        host, and must never reach this one.
         """
         path = self.home / f"{node_id}.sidecar.yml"
         path.write_text(yaml.safe_dump({"web": {"socket": ""}} | config))
@@ -352,7 +354,8 @@ class RaftCluster(ProcessGroup, Generic[_N]):
 class DemoNode(RaftNode):
     """A raftnode, the example service in observer/cmd/raftnode.
 
-    ``ports`` are those of Raft, HTTP and the faults. ``host`` is that of the Raft port.
+    ``ports`` are its Raft port, its HTTP port, and its port for injecting faults. The Raft port listens on
+    ``host``.
     """
 
     def __init__(

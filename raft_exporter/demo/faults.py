@@ -63,7 +63,7 @@ DRILL: Final = "drill"
 ANSWER: Final = "answer"
 
 ALL: Final = "all"
-"""Stands for all nodes that have a fault, in ``heal all``."""
+"""The word in ``heal all`` that stands for all nodes with a fault."""
 
 HELP: Final = "\n".join(
     [
@@ -91,7 +91,7 @@ class NodeFaults:
         self.killed: set[RaftNode] = set()
         self._frozen: set[RaftNode] = set()
         self.faulty: dict[RaftNode, str] = {}
-        """The nodes that have a fault, except a hidden one, with the action that caused the latest."""
+        """The nodes with a fault that is not hidden, each with the action that caused its latest fault."""
         self._hidden: tuple[RaftNode, str, str] | None = None
         """The node with a hidden fault, the action, and what happened."""
 
@@ -101,7 +101,7 @@ class NodeFaults:
         return self._hidden is not None
 
     def offered(self, node: RaftNode) -> tuple[str, ...]:
-        """Return the actions that make sense for a node. None in a drill: they would reveal its fault."""
+        """Return the actions that make sense for a node. A drill offers none: they would reveal the fault."""
         if self.in_drill:
             return ()
         useless = self.faulty.get(node, "heal")
@@ -143,7 +143,7 @@ class NodeFaults:
         return ""
 
     def _begin_drill(self) -> str:
-        """Cause a random fault of a random node, without a word about it."""
+        """Cause a random fault at a random node. The returned text does not say which."""
         if self.faulty or self._hidden:
             raise DemoError("heal all nodes first")
         choose = random.SystemRandom().choice

@@ -20,7 +20,7 @@ def describe(view: ClusterView | None) -> str:
 
 
 def facts(view: ClusterView | None) -> list[str]:
-    """Return the parts of the description. Each can change alone."""
+    """Return the parts of :func:`describe` as a list, so that the demo can print only those that change."""
     if view is None:
         return ["no answer"]
     members = [

@@ -16,7 +16,7 @@ from raft_exporter.runtime.errors import DemoError
 
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _MAX_HOME: Final = 95
-"""The path of a Unix socket has at most 107 characters."""
+"""The maximum length of the demo's directory. The path of a Unix socket in it has at most 107 characters."""
 
 
 @contextlib.contextmanager

@@ -200,7 +200,10 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         """Log nothing."""
 
     def _is_local(self) -> bool:
-        """Return whether the page was opened by a local name. A web site can let its own name point here."""
+        """Return whether the request names this host as ``localhost`` or 127.0.0.1.
+
+        Any other name is refused, because a web site can make its own name resolve to this host.
+        """
         return str(self.headers["Host"]).partition(":")[0] in _LOCAL
 
     def _answer(self, status: int, body: bytes, kind: str) -> None:

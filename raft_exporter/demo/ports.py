@@ -18,7 +18,7 @@ from raft_exporter.runtime.errors import DemoError
 
 _HOST: Final = "127.0.0.1"
 _PORTS: Final = range(20000, 32768)
-"""Above the default ports of a sidecar, and below those from which the kernel takes outgoing connections."""
+"""The range for the demo's ports: above a sidecar's defaults, and below the kernel's ephemeral ports."""
 _BLOCK: Final = 500
 _LOCK: Final = threading.Lock()
 

@@ -40,14 +40,17 @@ class Notification(Struct, frozen=True, rename="camel"):
 
 
 _NOTIFICATION: Final = msgspec.json.Decoder(Notification)
-"""It is created here, because msgspec can crash if two threads are the first to decode a type."""
+"""The decoder of a notification.
+
+It is created at import, because msgspec can crash if two threads decode a type for the first time together.
+"""
 
 
 class Receiver:
     """A web server that records notifications while the context is open."""
 
     def __init__(self, listen: Callable[[], socket.socket] | None = None) -> None:
-        """``listen`` creates the socket. By default, the server uses a free loopback port."""
+        """Create the server. ``listen`` returns its socket. By default, it uses a free loopback port."""
         self.notifications: list[Notification] = []
         sock = listen() if listen is not None else socket.create_server(("127.0.0.1", 0))
         host, port = sock.getsockname()[:2]

@@ -15,7 +15,7 @@ from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 
 RESOLVED: Final = "(resolved)"
-"""In the text of an alert that has ended."""
+"""The marker in the text of a notice about an alert that has ended."""
 
 _RAFT_LOG: Final = re.compile(
     r"(?P<at>\S+) \[[A-Z]+\] +\S*raft: "
