@@ -180,7 +180,9 @@ class Absences:
             return False
         if began is not None:
             return self._outage.began_at - began < seen.sidecar.restart_time
-        member = seen.state.members.get(peer)  # the database can have its state from before the start
+        # The start of the absence is unknown. But the database can have the member's state, and since when it
+        # has that state, from before this sidecar started.
+        member = seen.state.members.get(peer)
         long_ago = seen.state.started_at - seen.sidecar.restart_time
         return member is not None and member.detected.since > long_ago
 
@@ -216,7 +218,9 @@ class Absences:
         """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
-        if len(working) > majority(len(voters)):  # the seat is filled, and the problem is about to end
+        # The cluster can already lose a voter again: a vacant seat is filled, and the problem is about to
+        # end.
+        if len(working) > majority(len(voters)):
             return max(self._notify_at.values(), default=NEVER)
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
             voters.add(peer)

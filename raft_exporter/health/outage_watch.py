@@ -32,7 +32,11 @@ class OutageWatch:
 
     def __init__(self) -> None:
         self.began_at = self.seen_at = self.paged_at = NEVER
-        """When the last outage began, when it was last seen, and when one that has paged was last seen."""
+        """Three observed times about the last outage.
+
+        ``began_at`` is its start, and ``seen_at`` when this sidecar last saw it. ``paged_at`` is when the
+        sidecar last saw an outage that has surely paged.
+        """
         self._lasts = False
         self.is_suspected = False
         """Whether only this sidecar sees an outage at present. It may be cut off."""

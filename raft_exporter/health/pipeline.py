@@ -80,7 +80,7 @@ class HealthChecks:
         self.maintenance = Maintenance()
         self.absences = Absences()
         self.sidecar = _NOTHING
-        """What the sidecar last reported about itself."""
+        """The sidecar's own status, such as its free disk space and its settings, as of the last update."""
         self.writes = WriteSample(NEVER, None)
         """What the last verdict proved about the writes."""
         self.measured: Sequence[Measurement] = ()
@@ -103,7 +103,7 @@ class HealthChecks:
 
     @property
     def errors(self) -> Mapping[str, Exception]:
-        """The exception of each check that failed in the last update."""
+        """The exception of each check that had an internal error in the last update, by the check's name."""
         return self.findings.cant_tell.errors
 
     @property

@@ -81,7 +81,7 @@ class _Restart:
     now: float
 
     def advice(self) -> RestartAdvice:
-        """Return the answer."""
+        """Return whether ``peer`` may be restarted now, with the reasons if not."""
         state, peer, uses_reports = self.state, self.peer, self.health.sidecar.uses_reports
         reasons, not_reserved, first = tuple(self._reasons()), self._why_not_reserved(), self._first
         kept, growth = state.node.opinion.trailing_logs or TRAILING_LOGS, self.health.log.growth

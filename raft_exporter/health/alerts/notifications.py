@@ -235,7 +235,7 @@ def _why_unverified(problem: Problem, state: ClusterState, silent: Set[str]) -> 
 
 
 def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
-    """Return the members and the cause, without details and effect."""
+    """Return the sentences that name a problem's members and cause, without details or effect on writes."""
     check = problem.check
     if problem.missing:
         return f"{problem.missing} {check.summary}"
@@ -336,7 +336,8 @@ def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 def _as_suspicion(problem: Problem) -> Problem:
     """Return a suspected problem with texts that claim no more than this one sidecar knows."""
-    if problem.check is WRITES_UNKNOWN:  # the event log has the summary, even if other sidecars see a leader
+    # The summary enters the event log even if other sidecars see a leader, so it speaks only for this one.
+    if problem.check is WRITES_UNKNOWN:
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
     if not problem.check.means_no_majority:
         return problem

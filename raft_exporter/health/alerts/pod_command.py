@@ -38,7 +38,10 @@ _POD_MAY_BE_GONE: Final = {
         *(causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
     )
 }
-"""With these causes, ``kubectl exec`` and ``kubectl logs`` can fail. The pod's events show more."""
+"""The causes with which the pod may not be running.
+
+``kubectl exec`` and ``kubectl logs`` can then fail, and the pod's events show more.
+"""
 _SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.name}
 
 _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")

@@ -61,8 +61,9 @@ If it ended together with the alerts that it inhibits, Alertmanager would send a
 SHORTEST = 60.0
 """The longest scrape interval that the alerts allow for, in seconds.
 
-The alert of an outage is exported for at least this long, so that no scrape misses it. A sidecar that lacks
-the details of a ticket waits this long, so that Prometheus first scrapes the sidecar that has them.
+The alert of an outage is exported for at least this long, so that no scrape misses it, unless another page is
+waiting for its end. And a sidecar that lacks the details of a ticket waits this long, so that Prometheus
+first scrapes the sidecar that has them.
 """
 GROUP_WAIT = 30.0
 """Alertmanager's ``group_wait`` for tickets: the seconds from the start of an alert to its notification.
@@ -235,7 +236,7 @@ class Published:
         self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
-        """Return whether this sidecar was alone and suspected an outage in the last ``OUTAGE_HELD`` s."""
+        """Return whether this sidecar was alone and suspected an outage within ``OUTAGE_HELD`` seconds."""
         suspicions = (each for each in self.series.values() if each.is_suspicion)
         return any(now - each.at < OUTAGE_HELD for each in suspicions)
 

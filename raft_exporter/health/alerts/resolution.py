@@ -43,7 +43,7 @@ class Resolutions:
 
     def __init__(self) -> None:
         self._worked_at = self._outage_at = NEVER
-        """When writes last worked, and when an outage last had a series."""
+        """When writes last worked (``_worked_at``), and when an outage was last exported (``_outage_at``)."""
         self._began: float | None = None
         """When the present outage began. None if there is no outage."""
         self._ended = 0.0

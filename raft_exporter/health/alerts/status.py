@@ -43,7 +43,7 @@ _NEW_SIDECAR: Final = 30.0
 
 
 class _Listed(Protocol):
-    """A problem, or its view in the API."""
+    """Anything with the field ``muted``: a ``Problem``, or the view of a problem in the API."""
 
     @property
     def muted(self) -> bool: ...

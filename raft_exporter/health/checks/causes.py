@@ -315,7 +315,8 @@ def may_lead(seen: CheckInput, peer: str) -> bool:
     if any(
         each.leader not in {"", peer} or each.assessment.leaderless for each in seen.known.credible.values()
     ):
-        return False  # the sidecar beside a hung server learns of a failover only from the others
+        # The sidecar beside a hung server learns of a failover only from the other sidecars' reports.
+        return False
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
     return not participation.any_log_changed(seen.known, since)
 
@@ -338,20 +339,21 @@ def why_behind(seen: CheckInput, peer: str) -> Cause | None:
         return observed(seen, peer) or (LOG_UNKNOWN if is_unknown else BEHIND)
     if back_for <= CATCH_UP_TIME:
         return SNAPSHOT
-    if member.log_grew_after > seen.now - back_for:  # it has completed a transfer, and is still behind
+    # Its log has grown since its return, so it has completed a transfer. But it is still behind.
+    if member.log_grew_after > seen.now - back_for:
         return SNAPSHOT_LOOP
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
 def of_disk(seen: CheckInput, peer: str) -> Cause | None:
-    """Return the cause if a member's disk is full, or it has stored nothing since it was."""
+    """Return the cause if a member's disk is full, or if it was full and has stored no entry since then."""
     if peer in seen.faults.full_disk:
         return FULL_DISK
     return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in seen.signs else None
 
 
 def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
-    """Return these missing voters by their cause."""
+    """Return the ids of these missing voters, grouped by their cause. The key None means no known cause."""
     found: dict[Cause | None, list[str]] = {}
     for peer in sorted(peers, key=seen.name):
         found.setdefault(_why_lost(seen, peer), []).append(peer)

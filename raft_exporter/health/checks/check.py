@@ -231,7 +231,7 @@ class Finding(NamedTuple):
     detail: str = ""
     """Further sentences for the text of a notification. Its title omits them."""
     members: Sequence[str] = ()
-    """The members that a check of the cluster is about."""
+    """For a check of the whole cluster: the members that cause the problem, such as the missing voters."""
     missing: str = ""
     """Sentences that say why each of the ``members`` is missing. They replace the summary of the cause."""
     mixed_step: str = ""
@@ -256,7 +256,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     name: str
     alert: str
-    """The name of its alert."""
+    """The name of the check's alert in Prometheus, such as RaftQuorumLost."""
     severity: Severity
     raise_after: Callable[[Thresholds], float]
     summary: str
@@ -367,7 +367,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     held_longer: int = 0
     """Seconds that this check adds to the usual time for which an alert is exported after its problem."""
     keep_firing: int = 0
-    """The ``keep_firing_for`` of its alert, in seconds."""
+    """The ``keep_firing_for`` in the check's alert rule, in seconds."""
     may_lack_id: bool = False
     """Whether the check can fire at a sidecar that does not know the id of its node."""
 
@@ -394,7 +394,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         return about.text(f"{own} {self.summary}" if follows else own or self.summary)
 
     def step_for(self, cause: Cause | None, about: TemplateContext, *, abandoned: bool = False) -> str:
-        """Return the first thing to do."""
+        """Return the first thing that the operator should do for this cause, with placeholders filled in."""
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
     def blocks_writes(self, cause: Cause | None) -> bool | None:

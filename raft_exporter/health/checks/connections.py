@@ -91,7 +91,7 @@ _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
 }
 
 _UNREACHABLE_AFTER: Final = 10.0
-"""Seconds for which most servers must be unable to connect to the leader, at least."""
+"""The least number of seconds for which most servers must be unable to connect to the leader for a page."""
 _GOSSIP_AFTER: Final = 20.0
 """Seconds for which a follower must have failed in gossip before its ticket fires."""
 _RECONNECT: Final = 25.0
@@ -248,7 +248,8 @@ def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
         is_other = peer not in seen.failing and member is not state.own
         if is_cut and is_other and known.unanswered and known.host_at > NEVER:
             yield _one_way(seen, peer)
-    if seen.leader.exists is not False:  # otherwise, this node is the one behind the firewall
+    # If this node has no leader, it is itself the one behind the firewall, and blames no other member.
+    if seen.leader.exists is not False:
         for peer, member in seen.failing.items():
             if seen.is_refuted(peer) or participation.runs_but_refuses(seen.known, member):
                 yield _one_way(seen, peer)
@@ -269,11 +270,13 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
         return
     reports = state.reports.credible(thresholds, seen.now)
     if leader in reports and reports[leader].denies_leading:
-        return  # a hung node keeps naming its last leader
+        # That member says that it does not lead. This node may hang, and keep naming its last leader.
+        return
     contacts = (received.members.get(leader) for received in reports.values())
     own = state.members[leader].unconnected_for(thresholds, seen.now)
     if own is None and not any(contact and contact.unconnected is not None for contact in contacts):
-        return  # old reports alone prove nothing
+        # No sidecar fails to connect at present, and old reports alone prove nothing.
+        return
     recent = {state.node.id, *reports}
     failing = {
         follower: seconds
@@ -284,7 +287,7 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     }
     down = _down(seen) if failing.keys() - seen.absent else set()
     if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
-        # A leader that can't send either is replaced within this time.
+        # If the leader can't open connections either, the followers replace it within this time.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
         # Failures from before this finding count for half of the wait at most. After a partition is repaired,
         # a report can arrive before its sidecar has probed the leader again.

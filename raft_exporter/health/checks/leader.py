@@ -81,7 +81,8 @@ RECURRING: Final = Cause(
     "recurring",
     f"{_SEE_LOGS} Check the servers for a lack of memory or CPU, and for slow disks. A restart rarely helps.",
     "The leader keeps pausing or changing.",
-    blocks_writes=False,  # the verdict decides that at each moment
+    # Writes work between two interruptions, so the verdict decides this at each moment.
+    blocks_writes=False,
     effect="Writes fail or hang much of the time.",
 )
 PREVENT_ELECTIONS: Final = (

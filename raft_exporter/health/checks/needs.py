@@ -38,7 +38,7 @@ def _healthy(state: ClusterState) -> Iterator[Member]:
 
 
 def unheard_main_loops(state: ClusterState, now: float) -> list[str]:
-    """Return the ids of the healthy members whose main loop no sidecar has heard lately."""
+    """Return the ids of the online members whose main loop no sidecar has seen working in the last 30 s."""
     return [member.server.id for member in _healthy(state) if now - member.main_loop_heard_at >= _RECENT]
 
 
@@ -106,7 +106,7 @@ def has_commits(seen: CheckInput, _: Finding) -> bool:
 
 
 def has_timers(seen: CheckInput, _: Finding) -> bool:
-    """Return whether a source would deliver the time of a commit."""
+    """Return whether a source that reports the duration of commits is up: the telemetry or the observer."""
     return seen.now - seen.state.node.telemetry_at < _RECENT or bool(seen.state.inputs.up.get("observer"))
 
 

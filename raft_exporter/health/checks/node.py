@@ -64,7 +64,8 @@ NODE_ISOLATED: Final = HealthCheck(
     lowers_tolerance=True,
     caused_by_restart=True,
     member_is_out=True,
-    is_held=False,  # otherwise, this ticket would outlast the page that inhibits it
+    # If this ticket were held, it would outlast the page that inhibits it, and be sent after the repair.
+    is_held=False,
 )
 
 
@@ -100,7 +101,9 @@ NODE_REMOVED: Final = HealthCheck(
     causes=(_NOT_FORMED,),
     ends_with_sidecar=True,
     caused_by_restart=True,
-    is_held=False,  # /sd lists only members, so its alert would begin when the node has rejoined
+    # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. A held
+    # alert would begin at that moment.
+    is_held=False,
 )
 
 
@@ -457,7 +460,8 @@ STATE_UNKNOWN: Final = HealthCheck(
     subject=Subject.NODE,
     ends_with_sidecar=True,
     caused_by_restart=True,
-    is_held=False,  # otherwise, its alert would begin when RaftExporterDown ends
+    # If this alert were held, it would begin when RaftExporterDown ends, which silences it until then.
+    is_held=False,
     may_lack_id=True,
 )
 

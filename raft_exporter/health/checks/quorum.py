@@ -207,7 +207,8 @@ QUORUM_LOST: Final = HealthCheck(
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
     means_no_majority=True,
     about_voters=True,
-    keep_firing=15,  # it must outlast the problems that new sidecars find during the repair
+    # This page must outlast, and so inhibit, the problems that new sidecars find during the repair.
+    keep_firing=15,
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
@@ -252,7 +253,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     causes=(_BOOTSTRAPPED, _RECOVERED),
     warm_up=20.0,
     states_effect=True,
-    held_longer=45,  # it must outlast the page that it covers, which ends when the server votes again
+    # This page must outlast the RaftQuorumAtRisk that it inhibits, which ends when the server votes again.
+    held_longer=45,
 )
 DEPARTED: Final = Cause(
     "departed",
@@ -275,7 +277,7 @@ UNNAMED_LINK: Final = Cause(
 
 
 def remaining_voters(seen: CheckInput) -> set[str]:
-    """Return the voters that are not missing, and that no override takes out."""
+    """Return the voters that are not missing, and that have no override other than ``online``."""
     planned = {peer for peer, override in seen.state.overrides.items() if override.state != State.ONLINE}
     return seen.voters.keys() - seen.absent - planned
 

@@ -73,7 +73,9 @@ class CantTell:
             if _has_lost_source(problem, seen):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
                 if problem.check.is_stall and problem.peer == seen.state.node.id:
-                    self.members.add(problem.peer)  # the other sidecars depend on this one's source
+                    # The other sidecars see this node's stall only through this sidecar's source, so tell
+                    # them too.
+                    self.members.add(problem.peer)
             elif problem.check.can_tell and problem.phase is Phase.UNVERIFIED and problem.key in waiting:
                 # The source is back, and shows the fault again. The problem must stay open until it fires.
                 self._checks[problem.check.name] = WhyCantTell.WARMING_UP

@@ -109,7 +109,7 @@ COVERS: Final = (
     # A stalled leader's API can hang too. RaftLeaderUnresponsive would inhibit the ticket about that, but it
     # is a part of RaftLeaderStalled, and so does not fire.
     Cover("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
-    # A leader that gossip can't reach removes its followers.
+    # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
     Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
     # With two clusters, the steps of these alerts can destroy the only copy of some writes.

@@ -45,7 +45,7 @@ class Findings:
     def __init__(self) -> None:
         self.firing: dict[Key, Problem] = {}
         self.pending: dict[Key, Problem] = {}
-        """Only the problems of checks that are shown before they fire."""
+        """The problems whose condition is true, but that do not fire yet, of checks with ``show_pending``."""
         self.cant_tell = CantTell()
         self.absent: dict[str, Absence] = {}
         """The voters that are missing."""

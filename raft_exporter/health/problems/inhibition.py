@@ -30,7 +30,7 @@ COVERING: Final = frozenset(cover for _, cover in _ROWS)
 
 
 def is_covered(problem: Key, other: Key) -> bool:
-    """Return whether Alertmanager inhibits the alert of a problem while the other one fires."""
+    """Return whether Alertmanager inhibits the alert of ``problem`` while the alert of ``other`` fires."""
     return _row(problem, other) is not None
 
 

@@ -31,7 +31,7 @@ _KEPT: Final = 120.0
 
 
 class Ledger:
-    """The problems as of the last :meth:`enter`."""
+    """The record of the open, pending and recently resolved problems, as of the last :meth:`enter`."""
 
     def __init__(self) -> None:
         self.open: dict[Key, Problem] = {}

@@ -48,9 +48,9 @@ class Verdict(Struct, frozen=True, kw_only=True):
     """
     probes: ProbedWrites
     quorum: Quorum | None
-    """None if the members are unknown."""
+    """The numbers of voters, and the failure tolerance. None if the members are unknown."""
     voters: Mapping[str, Voter]
-    """The voters, and the removed members that are not replaced yet."""
+    """The agreed standing of each voter, and of each removed member that is not replaced yet."""
     problems: tuple[Problem, ...]
     """The agreed problems that are firing or unverified, the most important first."""
     pending: tuple[Problem, ...]
@@ -146,7 +146,8 @@ def judge(
     has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
     is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
     inferred = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
-    writes = False if probes.fail else inferred  # bad news wins
+    # Failing write probes overrule any inference that writes work.
+    writes = False if probes.fail else inferred
     return Verdict(
         leader=leader,
         has_leader=has_leader,
@@ -234,7 +235,8 @@ def _has_leader(
         return True
     if any(problem.check.means_no_majority for problem in problems):
         return False
-    # Telemetry shows a leader without its name. A member that this node names has lost the vote.
+    # Telemetry can show that there is a leader, without its name, and that counts. But if this node names a
+    # member, the vote has just rejected that member, so the answer is unknown.
     own = leadership(state, now)
     return (own.exists and own.id not in state.members) or None
 

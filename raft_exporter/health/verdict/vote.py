@@ -243,7 +243,7 @@ class Vote:
         return {key for received in self.recent.values() for key in received.assessment.covering}
 
     def has_passed(self, problem: Problem) -> bool:
-        """Return whether a sidecar that can detect a problem reports that it does not exist."""
+        """Return whether a sidecar that would detect a problem reports that the problem does not exist."""
         able = problem.sidecars & self.fresh.keys() if problem.check.needs_one_sidecar else self.credible
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
 
@@ -276,7 +276,7 @@ class Vote:
 
         - The sidecar is in ``sees_worse``: it reports a worse form of the problem.
         - It abstains because it lacks a source, and the problem does not claim that no majority works.
-        - The problem is ``no_leader``, and the sidecar's own server is down.
+        - The problem is ``no_leader``, and the sidecar's own server is down, so it hears no leader anyway.
         - It started after the removal of the voter that the problem is about.
         """
         name = problem.check.name
@@ -292,7 +292,7 @@ class Vote:
             and reporter not in sees_worse
             and ballot(received, problem) is Ballot.PASSING
             and (problem.check.means_no_majority or name not in received.assessment.abstains)
-            and not (problem.check is NO_LEADER and self.is_down(reporter))  # it hears no leader anyway
+            and not (problem.check is NO_LEADER and self.is_down(reporter))
             and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
             for reporter, received in self.credible.items()
         )
@@ -353,10 +353,13 @@ class Vote:
         causes = (cause for cause in check.causes if named[cause.name])
         members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
         if check is QUORUM_AT_RISK and (at_risk := self._at_risk(sidecars)):
-            members = [member for member in members if member in at_risk]  # the cause applies only to these
+            # The cause that the reports name applies only to the voters that they name.
+            members = [member for member in members if member in at_risk]
         cause = max(causes, key=lambda cause: named[cause.name], default=None)
         if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
-            cause = DEPARTED  # the cluster may have been recovered without it, so do not advise to start it
+            # The missing voter is no longer a member. The cluster may have been recovered without it, so do
+            # not advise starting it.
+            cause = DEPARTED
         elif cause and cause.name == UNNAMED_LINK.name and len(members) <= 1:
             cause = UNNAMED_LINK
         return Problem(
@@ -461,7 +464,7 @@ class Vote:
         )
 
     def _standing(self, opinions: Mapping[str, Voter]) -> Voter:
-        """Return the worst opinion about a voter that is not lost."""
+        """Return the standing of a voter that is not lost: the worst one among the sidecars' ``opinions``."""
         doubting = [
             self._state.name_of(reporter) or "this node"
             for reporter, voter in opinions.items()
