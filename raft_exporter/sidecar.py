@@ -300,10 +300,12 @@ class Sidecar:
         """Run the failure detector, and the health checks if due. Record events, and update the sources."""
         self._notice_pause()
         now = self._clock.tick(self._real())
-        # After the tick, because a smaller limit before it would turn the clock back.
+        # Change the clock's limit only after the tick. A smaller limit before the tick would turn the clock
+        # back.
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
-        if self._config.reports.enabled:  # otherwise, each sidecar would use different names
+        # Host names spread with the reports. Without reports, each sidecar would use different names.
+        if self._config.reports.enabled:
             self.state.set_host_name(short_name_at(host_of(self.state.node.address)))
         transitions = self.state.detect(now)
         self._evidence.add_detection(now)
@@ -348,7 +350,8 @@ class Sidecar:
             if self.health.published.series:
                 origin = self._origin(self._better_url() or self._own_url())
                 alerts = alerts_of(self.health.published, self.state, origin, now, wall)
-        if self._recent_errors.is_active(self._real()):  # without the URL, which depends on the state
+        # This alert has no URL: finding it reads the cluster state, which may be what has failed.
+        if self._recent_errors.is_active(self._real()):
             alerts.append(internal_error_alert(self._origin(""), self._host, wall))
         return alerts
 

@@ -41,12 +41,11 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         show_json(found)
     else:
         word = headline(found.status, found.checks, found.confirming)
-        show(OK if word == MUTED else word)  # scripts read this line, and know no such word
+        # Scripts read this first line, and do not know the word "muted".
+        show(OK if word == MUTED else word)
         is_terminal = sys.stdout.isatty()
         # A script can also compare the whole output with "ok", so a healthy cluster prints nothing else.
-        is_bare = (
-            found.effect == Effect.HEALTHY and not is_terminal
-        )  # they can also compare all output with ok
+        is_bare = found.effect == Effect.HEALTHY and not is_terminal
         # In a terminal, the effect would look like a second verdict. Each problem's text begins with its
         # effect anyway.
         if not is_bare and not is_terminal:

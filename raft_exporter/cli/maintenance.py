@@ -212,7 +212,7 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
 def _wait_for_turns(
     turns: Mapping[str, _Turn], agreeing: Callable[[], ServersBySystem], patience: float
 ) -> dict[str, RestartAdvice]:
-    """Return the advice of each system. It is safe only if the other sidecars have reserved the restart."""
+    """Wait up to ``patience`` seconds until the restart is safe and reserved. Return each system's advice."""
 
     def advice_of(turn: _Turn) -> RestartAdvice:
         advice = turn.client.restart_advice(turn.peer)

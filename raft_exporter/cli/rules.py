@@ -132,7 +132,7 @@ def _check_alert_labels(site: Site) -> None:
 
 
 class _Dumper(yaml.SafeDumper):
-    """Keeps the lines of an expression."""
+    """A YAML dumper that writes a text with line breaks as a block, so that expressions keep their lines."""
 
     def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
         return super().represent_scalar(tag, value, "|" if "\n" in value else style)

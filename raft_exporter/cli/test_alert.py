@@ -142,7 +142,8 @@ def _follow_to_receiver(journey: _Journey, managers: Alertmanagers) -> None:
         raise _stuck(mistake)
     journey.reached(f"its receivers: {managers.receivers()}")
     if rivals := managers.rivals():
-        # The first request can be that of another alert, and that of the test can fail later.
+        # The first request that succeeds can belong to another alert, and the request for the test can fail
+        # later.
         journey.reached("other alerts use the same integration, so the test waits for a failure")
         journey.within_patience(lambda: bool(managers.failing()))
     else:

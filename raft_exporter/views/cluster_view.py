@@ -429,7 +429,8 @@ def _health_view(
             notifies_in_seconds=0.0,
         )
         for problem in health.ending(now)
-        if verdict.writes is not False or not problem.check.affects_writes  # else, the outage goes on
+        # While writes still fail, do not show an earlier problem of the same outage as solved.
+        if verdict.writes is not False or not problem.check.affects_writes
     )
     blind = (
         BlindSpot(

@@ -159,7 +159,8 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
         return True
     if around.node_error or state.recent_opinion(now).cannot_forward:
         return True
-    leads = state.role(now) is Role.LEADER  # it logs why it can't reach or update a follower
+    # The leader's log says why it can't reach or update a follower.
+    leads = state.role(now) is Role.LEADER
     return any(
         problem.check.severity is Severity.CRITICAL
         or own.server.id in problem.members
@@ -224,13 +225,15 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     hints = dict(around.hints)
     not_found = hints.pop("API", "")
     if state.node.id is None:
-        hints.pop("id", None)  # the check of the node has it
+        # The check "node" already shows this hint.
+        hints.pop("id", None)
     has_source = state.knows_members or state.node.id is not None or "observer" in around.sources
     if state.inputs.up.get("node"):
         yield Check("API", True, "connected")
     elif "node" in around.sources:
         yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
-        return  # the other hints are from its last answer
+        # The other hints come from the API's last answer, and may be outdated.
+        return
     elif state.inputs.up.get("observer") or (_had_observer(state) and not not_found):
         yield Check("API", None, NOT_USED)
     elif has_source and (state.knows_members or not not_found):
@@ -245,10 +248,12 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         yield Check("load", None, around.backing_off, hint)
     metrics = class_of(around.kind).metrics_path
     if isinstance(hints.get(metrics), OptionalHint) and "telemetry" not in around.sources:
-        del hints[metrics]  # the check of the telemetry has the step
+        # The check "telemetry" already says how to add that source.
+        del hints[metrics]
     for endpoint, hint in sorted(hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
-        yield Check(endpoint, result, "not available", str(hint))  # the API encodes no subclass of str
+        # ``str`` is needed because the JSON encoder does not accept a subclass of it.
+        yield Check(endpoint, result, "not available", str(hint))
 
 
 def _had_observer(state: ClusterState) -> bool:
@@ -454,7 +459,8 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if known.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
-    if known.refusals and not known.unanswered:  # a later timeout keeps the refusals
+    # A later timeout does not reset ``refusals``, so they count only without an unanswered probe.
+    if known.refusals and not known.unanswered:
         cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
         return Check(name, False, REFUSES, f"the server is {cause}, or a firewall rejects it")
     if probe_unanswered(known, thresholds):

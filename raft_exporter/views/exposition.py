@@ -37,7 +37,7 @@ CONTENT_KIND: Final = "raft"
 """The ``kind`` of a node whose API is not used."""
 
 _FEW_WRITE_BOUNDS: Final = (0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
-"""The buckets of the write probe in the small set."""
+"""The bucket bounds of the write probe's histogram in the small set of series (``?series=small``)."""
 
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK_ACTIVE.name,
@@ -214,7 +214,8 @@ class Exposition:
             for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
-        # Released rules for a lost quorum read the 0 of node_isolated.
+        # Even the small set needs the 0 of node_isolated: the rules of earlier releases read it for a lost
+        # quorum.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()

@@ -241,9 +241,10 @@ def _lasted(start: float, end: float, until: float) -> str:
 
 
 def _still_active(health: Iterable[HealthView]) -> tuple[CheckView, ...]:
-    """Return each problem at the end once."""
+    """Return the problems that are active at the end of the report, each once, from all sidecars."""
     checks: dict[tuple[str, str | None], CheckView] = {}
-    for view in health:  # the first sidecar is the one that the other commands ask
+    # The first sidecar's version of a problem wins, because the other commands ask that sidecar too.
+    for view in health:
         for check in view.checks:
             checks.setdefault((check.check, check.peer), check)
     return tuple(checks.values())

@@ -52,7 +52,10 @@ def has_address(member: MemberView, text: str) -> bool:
 
 
 def on_same_host(one: MemberView, other: MemberView) -> bool:
-    """Return whether two members share a host, as two sidecars on this host report them."""
+    """Return whether two members of different clusters share a host.
+
+    They do if their addresses have the same host, or if each is the own node of a sidecar on this host.
+    """
     return (one.own and other.own) or _same_host(_host(one), _host(other))
 
 

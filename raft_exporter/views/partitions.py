@@ -14,7 +14,7 @@ from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 
 _STILL_ISOLATED: Final = 5.0
-"""Seconds for which a node can count as isolated after the repair."""
+"""Seconds for which a sidecar can still report its node as isolated after the network is repaired."""
 
 
 def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:

@@ -102,7 +102,8 @@ def _state(moment: Moment) -> str | None:
     """
     event = moment.event
     if event.kind is EntryKind.LEFT and event.before is State.UNKNOWN and len(moment.reported) == 1:
-        return None  # a sidecar has replaced its stored members
+        # No member has left. One sidecar has only replaced its stored members with the real ones.
+        return None
     if event.kind in {EntryKind.JOINED, EntryKind.LEFT}:
         return event.kind
     if event.sealed:

@@ -205,7 +205,7 @@ class Alertmanager:
             self._tasks.start(f"Alertmanager {number}", partial(self._run, url))
 
     async def close(self) -> None:
-        """Stop."""
+        """Stop sending alerts."""
         await self._tasks.close()
 
     async def _run(self, url: str) -> None:
@@ -229,7 +229,7 @@ class Alertmanager:
     async def _send(
         self, session: aiohttp.ClientSession, url: str, alerts: Sequence[dict[str, Any]]
     ) -> str | None:
-        """Return why the alerts were not accepted, or None."""
+        """Send the alerts to the Alertmanager at ``url``. Return why it did not accept them, or None."""
         try:
             token = self._token.read()
             tls = None if self._context is None else self._context.get()

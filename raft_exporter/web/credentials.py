@@ -28,7 +28,7 @@ A request also waits after its client has disconnected, so that the next request
 """
 
 _BCRYPT_BYTES: Final = 72
-"""bcrypt ignores the rest of a password."""
+"""The longest password in bytes. bcrypt ignores anything beyond that, so a longer one is rejected."""
 
 
 def authorization_of(request: web.Request) -> tuple[str, str]:
@@ -98,7 +98,8 @@ class Passwords:
         fits = len(password) <= _BCRYPT_BYTES and await loop.run_in_executor(
             self._thread, bcrypt.checkpw, password, stored
         )
-        if len(self._known) >= MAX_KNOWN:  # keep the few correct ones
+        # When the cache is full, keep only the correct passwords, which are few.
+        if len(self._known) >= MAX_KNOWN:
             self._known = {each: right for each, right in self._known.items() if right}
         self._known[digest] = fits
 

@@ -37,7 +37,7 @@ IDLE_SECONDS: Final = 75.0
 HANDSHAKE_SECONDS: Final = 5.0
 MAX_HEADERS: Final = 64
 UNREAD_SECONDS: Final = 30.0
-"""The kernel closes a connection if the client reads no data for this time."""
+"""Seconds after which the kernel closes a connection whose client reads no data."""
 _ACCEPTED_AT_ONCE: Final = 8
 """How many connections are accepted in one turn of the event loop.
 
@@ -137,7 +137,9 @@ class WebServer:
             ssl=context,
             ssl_handshake_timeout=None if context is None else HANDSHAKE_SECONDS,
         )
-        sock.listen(_MAX_QUEUE)  # asyncio uses its backlog for both limits
+        # asyncio uses ``backlog`` both for the connections that it accepts at once and for the kernel's
+        # queue. This raises the second limit again.
+        sock.listen(_MAX_QUEUE)
         return server
 
     def _connect(self) -> asyncio.Protocol:
@@ -226,7 +228,8 @@ async def _bind(text: str) -> list[socket.socket]:
                 missing = error  # often the IPv6 address of localhost
             else:
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(1000 * UNREAD_SECONDS))
-                # The kernel keeps clients that send nothing. They use no connection and no CPU time.
+                # The kernel holds back a client until it sends data. Until then, it takes no connection slot
+                # and no CPU time of the sidecar.
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, int(HANDSHAKE_SECONDS))
                 bound.append(sock)
         if missing and not bound:

@@ -22,7 +22,7 @@ from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.web.access import Rights
 
 MAX_STREAMS: Final = 64
-"""The number of open streams. A new stream replaces the oldest one."""
+"""The maximum number of open streams. At the limit, a new stream replaces the oldest one."""
 SHOWN_EVENTS: Final = 100
 """The number of events at the start of a stream."""
 

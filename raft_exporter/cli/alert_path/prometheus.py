@@ -16,7 +16,7 @@ from raft_exporter.health.checks.node import TEST_ALERT
 
 _T = TypeVar("_T")
 _ALERTS: Final = f'ALERTS{{alertname="{TEST_ALERT.alert}"}}'
-# A label of the target moves the sidecar's label of the same name to exported_NAME.
+# If the target has its own label ``check``, Prometheus renames the sidecar's label to ``exported_check``.
 _RAISED: Final = " or ".join(
     f'raft_health_check{{{label}="{TEST_ALERT.name}"}} == 1' for label in ("check", "exported_check")
 )

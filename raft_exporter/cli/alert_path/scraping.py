@@ -92,7 +92,8 @@ def _of_member(
     # of the tested node.
     twins = [each.cluster for each in targets if each.node == view.node.id]
     elsewhere = [each for each in found if each.cluster not in twins]
-    # Several jobs can scrape one sidecar. If it is this one, they all get the test alert.
+    # Several jobs can scrape the same sidecar. If that is the tested one, each of its targets must show the
+    # test alert.
     is_one = len({each.instance for each in here}) == 1 and len({each.job for each in here}) == len(here)
     is_late = member.id == view.node.id and not all(each.raised for each in here)
     if len(here) > 1 and (not is_one or is_late):

@@ -89,7 +89,7 @@ class _Reader:
         return b""
 
     def _skip_older_part(self) -> None:
-        """Go to the last ``_MAX_BYTES``. If they begin among stacks, go back to before those stacks."""
+        """Seek to the last ``_MAX_BYTES`` of the file, or further back if they begin in a stack dump."""
         end = self._file.seek(0, os.SEEK_END)
         for position in range(end - _MAX_BYTES, end - _MAX_STACKS, -_MAX_BYTES):
             self._file.seek(max(position, 0))

@@ -87,7 +87,7 @@ def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
 
 
 def journal_text(message: Any) -> str:
-    """Return a message of the journal. It is a list of bytes if the line has control characters."""
+    """Return a message of the journal as a string. With control characters, the journal gives it as bytes."""
     if isinstance(message, list):
         with suppress(TypeError, ValueError):  # an entry with several messages
             return bytes(message).decode(errors="replace")

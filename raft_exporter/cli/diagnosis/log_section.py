@@ -111,7 +111,8 @@ def _entries(excerpt: Excerpt, since: float) -> Iterator[_Entry]:
     yield from _ranked("Before the last start:", excerpt.before_restart)
     yield from _ranked(_LAST, excerpt.last)
     for line, count in excerpt.frequent:
-        rank = _RANK_OF_LEVEL[level(line) - 1]  # the same level among the last lines matters more
+        # These lines rank one level lower, because an error among the last lines matters more.
+        rank = _RANK_OF_LEVEL[level(line) - 1]
         yield _Entry("Other recent errors and warnings:", f"{count}x {line.text}", rank)
     for line, count in excerpt.of_sidecar:
         yield _Entry("Probably caused by the requests of a sidecar:", f"{count}x {line.text}", _OF_SIDECAR)

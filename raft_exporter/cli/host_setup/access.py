@@ -33,7 +33,8 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         raise other
     if not joined and _needs_new_token(plan, options):
         plan.administrator = shell.administrator(system, plan.identity)
-        with suppress(SetupError):  # it may only be allowed to create tokens
+        # The administrator's token may be allowed to create tokens, but not to read the members.
+        with suppress(SetupError):
             plan.members = system.members(plan.administrator.api)
     else:
         plan.members = _members(plan, options)

@@ -33,7 +33,7 @@ class Administrator(NamedTuple):
 
     @property
     def keeps_other_policy(self) -> bool:
-        """Whether the cluster has a policy with our name, and other rules."""
+        """Whether the cluster has a policy named raft-exporter with other rules, which ``setup`` keeps."""
         return self.policy is not None and not self.system.is_our_policy(self.policy)
 
     @property

@@ -190,7 +190,8 @@ def _quorum_style(quorum: QuorumView) -> str:
 
 def _head(view: ClusterView) -> Text:
     node = view.node
-    role = "role unknown" if node.role is Role.UNKNOWN else node.role  # not to be mistaken for its state
+    # A bare "unknown" could be mistaken for the node's state.
+    role = "role unknown" if node.role is Role.UNKNOWN else node.role
     online, tolerance = margin(view.quorum)
     head = Text.assemble(
         (names_of(view).get(node.id or "", node.id or "unknown node"), "bold"),
