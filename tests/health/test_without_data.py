@@ -64,6 +64,17 @@ def test_the_page_names_all_such_servers_and_needs_no_report_from_them():
     assert names_all(page.step, "Do not initialize them", "recovery-plan")
 
 
+def test_the_page_says_to_join_it_even_if_it_has_been_in_a_crash_loop():
+    sidecars = vaults()
+    for _ in range(3):
+        sidecars.dead = {"n3"}
+        sidecars.run(6).dead = set()
+        sidecars.run(6)
+    page = page_of(with_new_sidecars(sidecars, "n3").run(20)["n1"])
+    assert sidecars["n1"].table.members["n3"].is_flapping(sidecars["n1"].now)
+    assert names_all(f"{page.title} {page.step}", "n3 has no data", *WORDS)
+
+
 def test_the_words_end_when_the_server_has_joined():
     sidecars = with_new_sidecars(vaults(), "n3").run(20)
     sealed = ProbeResult("n3", ProbeKind.SIDECAR, Outcome.BAD_ANSWER, sealed=True)

@@ -366,7 +366,9 @@ def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
     # If all voters keep going offline, their standing treats that as a rolling restart. But a rolling restart
     # does not lose the quorum, so without a quorum these are crashes.
     crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
-    if (crashes or absence is Absence.REPEATED) and not seen.state.is_sealed(peer, seen.now):
+    # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before.
+    waits = seen.state.is_sealed(peer, seen.now) or observed(seen, peer) in of_failure(Failure.MEMBERSHIP)
+    if (crashes or absence is Absence.REPEATED) and not waits:
         return CRASHES
     if absence is Absence.NOT_FOLLOWING:
         return why_not_following(seen, peer)

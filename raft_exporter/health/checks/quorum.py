@@ -31,7 +31,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import NO_INIT
+from raft_exporter.health.inputs.signs import NO_INIT, Failure
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 
@@ -47,7 +47,9 @@ TCP is slow to notice that a link works again.
 _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again and become a voter, in addition to ``raise_after``."""
 
-_NO_CRASH: Final = frozenset({causes.SEALED, causes.HOST_SILENT, causes.FIREWALL})
+_NO_CRASH: Final = frozenset(
+    {causes.SEALED, causes.HOST_SILENT, causes.FIREWALL, *causes.of_failure(Failure.MEMBERSHIP)}
+)
 """The causes that ``CRASHES`` can't stand for, because its first step would not bring these voters back."""
 
 
