@@ -44,8 +44,14 @@ def test_a_new_pod_names_the_command_that_shows_why_the_last_one_ended(tmp_path,
 
 
 def test_another_member_gets_a_command_that_works_even_if_its_pod_is_pending():
-    text = shown(pod.describe_commands([member("vault-2")], "secrets"))
+    text = shown(pod.describe_commands([member("vault-2")], "secrets", []))
     assert "kubectl describe pod vault-2 -n secrets" in text
+
+
+def test_a_command_that_a_step_has_shown_is_not_repeated():
+    step = "Find out why. Run: kubectl describe pod vault-2 -n secrets"
+    text = shown(pod.describe_commands([member("vault-1"), member("vault-2")], "secrets", [step]))
+    assert ("vault-1" in text, "vault-2" in text) == (True, False)
 
 
 @pytest.mark.parametrize(("name", "stays"), [("vault-0", False), ("vault-1", True)])

@@ -98,6 +98,13 @@ def test_its_own_sidecar_has_the_same_words_and_names_its_host_in_the_alert():
     assert "sealed" not in story.verdict().unknown
 
 
+@pytest.mark.parametrize("is_reported", [True, False])
+def test_a_new_sidecar_beside_a_server_that_does_not_start_refers_to_the_others(is_reported):
+    introduction = PresumedMember("n3", "n3", is_down=is_reported)
+    story = new_sidecar(SidecarStatus(node_error="Connection refused", introduction=introduction))
+    assert ("The other sidecars know the cluster" in story.verdict().unknown) is is_reported
+
+
 def test_a_sidecar_that_remembers_its_cluster_and_sees_no_leader_has_the_same_words():
     story = Story(node=N3)
     story.sidecar = EMPTY

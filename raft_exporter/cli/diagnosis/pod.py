@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -53,9 +53,16 @@ def new_pod(pod: str, namespace: str, now: float, file: Path = _WRITTEN_FOR_THE_
     ]
 
 
-def describe_commands(members: Iterable[MemberView], namespace: str) -> Iterator[RenderableType]:
-    """Yield how to see what has happened to other members. Their pods may not be running."""
+def describe_commands(
+    members: Iterable[MemberView], namespace: str, steps: Sequence[str]
+) -> Iterator[RenderableType]:
+    """Yield how to see what has happened to other members, whose pods may not be running.
+
+    A command is left out if one of the ``steps``, which the output has already shown, ends with it.
+    """
     for member in members:
         pod = pod_name("", member.address) or member.name
-        yield f"To see what happened to {member.name}, run:"
-        yield ShellCommand(DESCRIBE.format(pod=shlex.quote(pod), namespace=shlex.quote(namespace)))
+        command = DESCRIBE.format(pod=shlex.quote(pod), namespace=shlex.quote(namespace))
+        if not any(step.endswith(command) for step in steps):
+            yield f"To see what happened to {member.name}, run:"
+            yield ShellCommand(command)

@@ -53,7 +53,8 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
     others = (each for each in context.members if not each.own)
     affected = [each for each in others if each.id in peers or each.judged_state in DOWN]
     if context.namespace:
-        yield from pod.describe_commands(affected, context.namespace)
+        steps = [each.action for view in views for each in view.checks]
+        yield from pod.describe_commands(affected, context.namespace, steps)
         yield from pod.new_pod(socket.gethostname(), context.namespace, now)
     elif hosts := [each.name for each in affected]:
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)

@@ -38,6 +38,8 @@ REMOVED: Final = "The cluster has removed this node. Run raft-exporter health on
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
+_ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
+"""The hint of a new sidecar that has no addresses of the others, although they ask it for a report."""
 _NEW_SIDECAR: Final = 30.0
 """Seconds in which sidecars that restart together come back, and find an open problem again."""
 
@@ -190,11 +192,13 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
         return Doubt(about.text(f"{NOT_JOINED.summary} {NOT_JOINED.step}"))
     if sidecar.is_sealed:
         if sidecar.introduction.is_down:
-            return Doubt(about.text(f"{SEALED.summary} {SEALED.step} The other sidecars know the cluster."))
+            return Doubt(about.text(f"{SEALED.summary} {SEALED.step} {_ASK_OTHERS}"))
         return Doubt(about.text(f"{WRITES_UNKNOWN.stated_effect} {ALL_SEALED.summary} {ALL_SEALED.step}"))
     error = sidecar.node_error
     text = f"The sidecar does not know the members of the cluster{error and ': '}{error}."
-    if sidecar.profile.has_seal and not error:
+    if sidecar.introduction.is_down:
+        text += f" {_ASK_OTHERS}"
+    elif sidecar.profile.has_seal and not error:
         text += f" That needs a leader, so check the other servers. {sidecar.profile.unseal_too}"
     return Doubt(text, _ticket(notices))
 
