@@ -1,8 +1,8 @@
 """Tracks how long each stopped member has been away, and whether its problems must notify yet.
 
 Over the network, a planned stop looks like a crash. So each member that stops gets the same time to return,
-``cluster.restart_time``, and its problems send no notification during that time. A server that is back in
-time needed no action either way.
+``cluster.restart_time``, and its problems send no notification during that time. If the server is back in
+time, the operator has nothing to do, whether the stop was planned or a crash.
 
 For example, with a restart time of 120 s, n3 is rebooted and is back after 90 s. ``quorum_at_risk`` fires and
 is shown, but does not page. After an outage that has surely paged, the time starts again for the members that
@@ -45,7 +45,8 @@ process ends. That does not delay the page for a real hang, which comes later an
 _IN_TRANSIT: Final = 2.0
 """Seconds by which a reported start of an absence must be earlier than the known start to replace it.
 
-Each report adds its own delay to the age that it passes on, so a smaller difference means nothing.
+A report states the age of an absence, and takes time to arrive. That delay distorts the computed start, so a
+smaller difference means nothing.
 """
 
 
@@ -68,7 +69,7 @@ class Absences:
     def __init__(self) -> None:
         self._clocks: dict[str, _Clock] = {}
         self._seen_back: set[str] = set()
-        """The members that this sidecar has seen working. Only for these can it tell when they stopped."""
+        """The members that this sidecar has seen working. It can tell the time of a stop only for these."""
         self._notify_at: dict[str, float] = {}
         """When the restart time of each absent member ends. ``NEVER`` for a member that gets no wait."""
         self._stopping_until: dict[str, float] = {}
@@ -159,15 +160,20 @@ class Absences:
         )
 
     def _update_waits(self, seen: CheckInput) -> None:
-        """Compute when each member's restart time ends. The time starts again while an outage pages."""
+        """Compute when each member's restart time ends.
+
+        While an outage pages, the restart time starts again for each member that still had time left when the
+        outage began.
+        """
         for peer, clock in self._clocks.items() if self._outage.paged_at == seen.now else ():
             if self._is_in_time(seen, peer, clock.began):
                 clock.began = seen.now
         before, own = self._notify_at, seen.state.node.id or ""
         self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
         if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
-            # This sidecar may be cut off. No other sidecar can then end the wait of this node's problems, so
-            # the suspected outage must not extend that wait.
+            # The outage is only suspected, so this sidecar may just be cut off. No other sidecar can then end
+            # the wait of this node's problems. So this node keeps its earlier deadline, and gets no new
+            # restart time.
             self._notify_at[own] = before[own]
 
     def _is_in_time(self, seen: CheckInput, peer: str, began: float | None) -> bool:
@@ -180,14 +186,17 @@ class Absences:
             return False
         if began is not None:
             return self._outage.began_at - began < seen.sidecar.restart_time
-        # The start of the absence is unknown. But the database can have the member's state, and since when it
-        # has that state, from before this sidecar started.
+        # The start of the absence is unknown. But the database may have kept the time of the member's last
+        # state change from before this sidecar started. Use that time instead.
         member = seen.state.members.get(peer)
         long_ago = seen.state.started_at - seen.sidecar.restart_time
         return member is not None and member.detected.since > long_ago
 
     def _update_unnamed(self, seen: CheckInput) -> None:
-        """Set the wait of a node without an id, counted from the sidecar's start or ``_introduced_at``."""
+        """Set the end of the restart time for this node, while the node has not reported its id.
+
+        The restart time counts from ``_introduced_at``, or else from the sidecar's start.
+        """
         if self._introduced_at is None and seen.sidecar.introduction.id:
             self._introduced_at = seen.now
         began = seen.state.started_at if self._introduced_at is None else self._introduced_at
@@ -211,10 +220,12 @@ class Absences:
             }
 
     def _enough_until(self, missing: Mapping[str, float]) -> float:
-        """Return until when enough absent voters are in time that their return would restore the tolerance.
+        """Return until when ``quorum_at_risk`` can wait for the absent voters.
 
-        ``missing`` has the end of each missing voter's wait. The voters are added back one by one, the latest
-        end first, until the cluster could lose a voter again. ``NEVER`` if all of them are not enough.
+        The problem waits as long as the return of the voters that still have restart time would restore the
+        failure tolerance. ``missing`` has the end of each missing voter's wait. The voters are added back one
+        by one, the latest end first, until the cluster could lose a voter again. ``NEVER`` if all of them are
+        not enough.
         """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
@@ -276,7 +287,7 @@ def _is_new(seen: CheckInput) -> bool:
 
 
 def _is_out(seen: CheckInput, peer: str) -> bool:
-    """Return whether a server has left a vacant seat, or is this node and is isolated.
+    """Return whether the server ``peer`` has left a vacant seat, or ``peer`` is this node and is isolated.
 
     Both count as away, although the state of the member can be ``online``.
     """

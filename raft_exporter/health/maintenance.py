@@ -3,10 +3,10 @@
 A maintenance is an override with ``until_online``. It reserves the next restart for one member, mutes the
 problems that a restart causes, and ends by itself when the member has restarted and caught up.
 
-The reservation is a vote, so it needs neither a shared token nor synchronized clocks. Each sidecar names one
-of the members that have an override in its report, and keeps naming it. A member has the reservation if the
-sidecars of a majority of the voters name it. Any two majorities share a sidecar, so two members never have
-the reservation at the same time.
+The reservation is a vote, so it needs neither a shared token nor synchronized clocks. Each sidecar chooses
+one of the members that have an override, names that member in its report, and keeps naming it. A member has
+the reservation if the sidecars of a majority of the voters name it. Any two majorities share a sidecar, so
+two members never have the reservation at the same time.
 
 The restart advice reads the reservation, and ``alerts/notifications.py`` reads the mutes.
 """
@@ -156,7 +156,8 @@ class Maintenance:
             return
         named = Counter(peer for peer in self._choices(state, now).values() if peer in waiting)
         voters = len(state.members.voters)
-        # So few sidecars name another member that the present choice can still get a majority.
+        # Keep the present choice if it can still get a majority, because few enough sidecars name another
+        # member.
         if self.reserved and named.total() - named[self.reserved] <= voters - majority(voters):
             return
         # If no sidecar has chosen yet, wait until overrides that were set at the same moment have reached all
@@ -196,7 +197,8 @@ def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) 
     state, member = seen.state, seen.state.members[override.peer]
     if member.detected.state in DOWN or member.failed_since(start.at):
         return True
-    # For this sidecar's own node: its host has booted since the override was set, or its API port is closed.
+    # This sidecar's own node has begun its restart if the host has booted since the override was set, or if
+    # the API port is closed.
     if member is state.own and (
         seen.sidecar.booted_at > override.set_at or state.node.closed_since is not None
     ):

@@ -43,7 +43,8 @@ class OutageWatch:
         self.is_cold_start = False
         """Whether this sidecar may have started during an outage.
 
-        It has not seen a leader yet, and its server has been down, sealed or without a leader.
+        That is so if the sidecar has not seen a leader yet, and its server has been down, sealed or without a
+        leader.
         """
         self._has_seen_leader = False
 

@@ -98,7 +98,8 @@ class HealthChecks:
         self._was_well = False
         """Whether this sidecar saw the cluster without a critical problem before the pending ones began.
 
-        If not, a pending problem may have paged long ago, and the status must not be ``ok``.
+        If not, a problem that is pending here may have paged long ago through other sidecars, and the status
+        must not be ``ok``.
         """
 
     @property
@@ -161,7 +162,8 @@ class HealthChecks:
             stuck_since = self._trends.state_machine.stuck_since
             self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
             return self._enter_verdict(seen)
-        # A bug must not end the process. All sidecars see the same cluster, so they would all end together.
+        # A bug must not end the process. All sidecars see the same cluster, so they would all hit the bug,
+        # and exit together.
         except Exception as error:
             self.fail(error)
             return [], []
@@ -328,7 +330,7 @@ class HealthChecks:
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         self.effect = self.status(state, verdict, notices, now).effect
         # The problem of a disabled check is missing from the notices, but the advice needs it. So it enters
-        # the ledger as muted. It has no texts, and so causes no event.
+        # the ledger as muted. Such a problem has no texts, and so causes no event.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
         pending = (*notices.pending, *notices.suspected)

@@ -1,4 +1,5 @@
 """Decides from the verdict whether a restart is safe, and how to recover a lost quorum.
 
-Neither step can be undone, so the advice needs proof, and refuses if the sidecar can't tell.
+Neither a restart nor a recovery can be undone, so the advice needs proof, and refuses if the sidecar can't
+tell.
 """

@@ -135,7 +135,7 @@ class _Restart:
         """Yield the reasons against the restart.
 
         1. A node that the cluster has removed may always restart.
-        2. If the sidecar can't tell, that is the only reason.
+        2. If the sidecar can't judge the restart, the result has only that reason.
         3. Another member may have to restart first.
         4. A server that runs must be able to unseal afterwards.
         5. The restart must not interrupt the transfer of a snapshot.
@@ -158,7 +158,7 @@ class _Restart:
     def _after_full_disk(self) -> Iterator[str]:
         """Yield a hint to add to a refusal: after a full disk, a restart may be what repairs the member.
 
-        The hint does not turn the refusal into a yes, because it proves nothing about the quorum.
+        The restart is still refused, because the full disk proves nothing about the quorum.
         """
         if (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(
             self.state, self.now
@@ -186,8 +186,9 @@ class _Restart:
     def _others_come_first(self) -> Iterator[str]:
         """Yield the other members that must restart before ``peer``.
 
-        A leader that blocks the writes comes first. So does any member with an override, because it may be
-        stopped at any moment, unless ``peer`` has the reservation.
+        A leader that blocks the writes comes first. Any other member with an override comes first too,
+        because the operator may stop it at any moment. But if the next restart is reserved for ``peer``,
+        those overrides do not count.
         """
         if self._first is not None:
             yield f"{self._worded(self._first).summary} Restart it first."
@@ -317,7 +318,8 @@ class _Restart:
         connected.
         """
         state, health, verdict = self.state, self.health, self.verdict
-        # While writes are blocked, there are no new entries, so an unknown lag is no reason.
+        # While writes are blocked, there are no new entries, so an unknown lag is no reason to refuse the
+        # restart.
         without_log = [
             voter
             for voter in counting
@@ -341,7 +343,7 @@ class _Restart:
         return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
 
     def _unchecked_links(self) -> str:
-        """Return a sentence if a yes assumes, without proof, that the other voters can reach each other.
+        """Return a caveat if the answer "safe" only assumes that the other voters can reach each other.
 
         Without reports, the sidecar sees only the links of its own node. But if the leader stays, and the
         other voters keep up with it, their links to the leader are proven.
@@ -363,7 +365,7 @@ class _Restart:
         return f"Reports are turned off, so this assumes that {state.names_of(others)} can reach each other."
 
     def _unprobed_links(self) -> str:
-        """Return a sentence if a yes assumes working links between voters whose Raft addresses have no port.
+        """Return a caveat if the answer "safe" relies on links to Raft addresses that have no port to probe.
 
         Only the leader's heartbeats show that such a link works. So the restart of the leader relies on links
         that nothing has tested.

@@ -28,7 +28,7 @@ _TICKETS: Final = (
 )
 """The checks whose advice a page can take over. The first that fits wins, so causes precede consequences."""
 _IN_OUTAGE: Final = (node.DISK_FULL, node.ADDRESS_CHANGED, members.PEER_STALLED, members.REPLICATION_STALLED)
-"""The tickets without a cause whose advice helps during an outage.
+"""The checks whose ticket has useful advice during an outage, even if the ticket names no cause.
 
 The other tickets follow from any outage, or their steps need a leader.
 """

@@ -80,7 +80,8 @@ def notices_of(
         found = []
         for problem in problems:
             is_off = problem.disabled or problem.check.name in sidecar.disabled
-            if problem.check.affects_writes or not is_off:  # blocked writes are always shown
+            # A problem that affects writes is shown even if its check is disabled.
+            if problem.check.affects_writes or not is_off:
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
                     replace(
@@ -139,7 +140,7 @@ def worded(
     """Return a problem with its name, title, summary, text and first step filled in.
 
     A page can take over the advice of a ticket among the ``others``. ``silent`` are the members whose
-    sidecars do not report, which the text of an unverified problem names.
+    sidecars do not report. The text of an unverified problem names those sidecars.
     """
 
     def about(subject: Problem) -> TemplateContext:
@@ -189,7 +190,8 @@ def worded(
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
     """Return the host name of a server that has never joined, and so has neither an id nor a name.
 
-    Without it, the alerts about several such servers would have the same labels, and only one would be sent.
+    Without the host name, the alerts about several such servers would have the same labels, and only one
+    would be sent.
     """
     return sidecar.host if problem.cause is NOT_INITIALIZED else ""
 
@@ -214,9 +216,9 @@ def _has_removed(problem: Problem, state: ClusterState) -> bool:
 
 
 def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
-    """Return who the other sidecars say this node is, for a problem of a node whose id is unknown here.
+    """Return the member that the other sidecars expect on this host, if the problem is about this node.
 
-    For any other problem, the result is empty.
+    The result is empty for any other problem, and if the node reports its own id.
     """
     return sidecar.introduction if problem.check.subject is Subject.NODE else PresumedMember()
 
@@ -282,7 +284,8 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
     """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
     text = f"{_ISOLATED} {problem.text}".strip()
-    # Without a cause, the series weighs less, so the rules prefer a sidecar that knows the real cause.
+    # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
+    # rules prefer the text of a sidecar that knows the real cause.
     problem = replace(problem, text=text, cause=None)
     return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
@@ -336,7 +339,8 @@ def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 def _as_suspicion(problem: Problem) -> Problem:
     """Return a suspected problem with texts that claim no more than this one sidecar knows."""
-    # The summary enters the event log even if other sidecars see a leader, so it speaks only for this one.
+    # The summary enters the event log even if other sidecars see a leader. So the summary says only that this
+    # sidecar sees none.
     if problem.check is WRITES_UNKNOWN:
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
     if not problem.check.means_no_majority:

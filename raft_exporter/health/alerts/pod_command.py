@@ -38,7 +38,7 @@ _POD_MAY_BE_GONE: Final = {
         *(causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
     )
 }
-"""The causes with which the pod may not be running.
+"""The causes that can mean that the member's pod is not running.
 
 ``kubectl exec`` and ``kubectl logs`` can then fail, and the pod's events show more.
 """

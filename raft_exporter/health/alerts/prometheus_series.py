@@ -56,7 +56,8 @@ as writes work.
 MUTED_HELD = 35.0
 """Seconds for which an alert that can inhibit others is still exported after an override has muted it.
 
-If it ended together with the alerts that it inhibits, Alertmanager would send any of them that outlasts it.
+The inhibited alerts must end first. If one of them outlasted the inhibiting alert even briefly, Alertmanager
+would send it.
 """
 SHORTEST = 60.0
 """The longest scrape interval that the alerts allow for, in seconds.
@@ -175,7 +176,8 @@ class Published:
         self._missed: Set[Key] = set()
         """The inhibiting alerts that other sidecars raised while this one was blind, and that still fire.
 
-        Later ones need no entry: this sidecar raises them too, or overrules them.
+        An alert that begins after the blind time needs no entry, because this sidecar either raises that
+        alert too, or overrules it.
         """
 
     def update(
@@ -302,7 +304,8 @@ class Published:
         # the problem itself (+0.2), and if it knows the cause (+0.1).
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
         known = self.series.get(problem.key)
-        # Just after an outage, voters that are on their way back raise no page, unless it was sent before.
+        # Just after an outage, ``quorum_at_risk`` gets no series if its voters are on their way back. A page
+        # that Alertmanager has already sent keeps its series.
         ends_outage = problem.is_mending and now - self._outage_at < _MENDING
         is_over = ends_outage and not (known and known.is_delivered)
         if problem.waits_for or is_over:
@@ -319,8 +322,9 @@ class Published:
 def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
     """Return a series with ``covered_at`` and ``has_lasted`` updated. ``firing`` are the alerts that fire."""
     if any(is_covered(series.problem.key, other) for other in firing):
-        # A ticket that becomes inhibited no longer counts as sent. A scrape and an evaluation add to its
-        # ``group_wait``, so the inhibiting alert may have reached Alertmanager before the ticket was sent.
+        # A ticket that becomes inhibited no longer counts as sent. The real delay of its notification is
+        # ``group_wait`` plus a scrape and a rule evaluation, so the inhibiting alert may have reached
+        # Alertmanager before the ticket was sent.
         return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
     has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
@@ -379,10 +383,10 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
 def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
     """Return until when an inhibited ticket is held, if it inhibits other alerts itself. Else ``NEVER``.
 
-    For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. The last one
-    needs 30 s to end, so RaftPeerOffline stays for up to 30 s after the repair. But it must end 30 s before
-    the page that inhibits it, or Alertmanager would send it. A ticket that has fired for less than
-    ``GROUP_WAIT`` is not held.
+    For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. RaftExporterDown
+    needs 30 s to end, so RaftPeerOffline stays for up to 30 s after the repair. But RaftPeerOffline must also
+    end 30 s before RaftQuorumAtRisk, or Alertmanager would send the ticket. A ticket that has fired for less
+    than ``GROUP_WAIT`` is not held.
     """
     key = series.problem.key
     if series.problem.pages or key[0] not in COVERING or series.at - series.since < GROUP_WAIT:
@@ -397,8 +401,9 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
     Alertmanager keeps the text that it got last, so only the sidecars that have found a problem send it: they
     know its details. Any sidecar sends an unverified problem.
 
-    Without Prometheus, nothing overrules a wrong suspicion. So a sidecar sends one only if no other sidecar
-    has ever answered it, and sends ``writes_unknown`` only if the sidecars of most voters have that problem.
+    Without Prometheus, nothing overrules a wrong suspicion. So a sidecar sends a suspected problem only if it
+    has never had an answer from another sidecar. It sends ``writes_unknown`` only if the sidecars of most
+    voters have that problem.
     """
     problem = series.problem
     if problem.check is WRITES_UNKNOWN:
@@ -407,8 +412,9 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
         is_mere_isolation = not problem.sidecars
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
         return is_only_sidecar and not (is_mere_isolation or series.has_ended)
-    # ``own`` is not enough: this sidecar's vote for a lost quorum can count for ``no_leader``, which may then
-    # be no sidecar's own finding.
+    # Test ``sidecars`` as well as ``own``. A vote for a lost quorum can count as a vote for ``no_leader``, so
+    # that problem can fire although it is no sidecar's own finding. With ``own`` alone, no sidecar would send
+    # it.
     return problem.own or state.node.id in problem.sidecars or problem.phase is Phase.UNVERIFIED
 
 
@@ -418,9 +424,10 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
     Alertmanager sends a ticket with its first text. If only one sidecar can detect the problem, only that one
     knows the details, so the others wait for ``SHORTEST`` seconds.
 
-    A page does not wait, and neither does a ticket that inhibits another one. The exception is
-    RaftQuorumAtRisk about a voter that this sidecar has never known, because the alert would lack that
-    voter's label.
+    A ticket that inhibits another one does not wait.
+
+    RaftQuorumAtRisk is the only page that can wait: if this sidecar has never known the missing voter, its
+    alert would lack that voter's label.
     """
     if problem.check is QUORUM_AT_RISK:
         return not (problem.own or problem.members or problem.missing_ids)
@@ -476,9 +483,9 @@ def _if_it_persists(problem: Problem) -> str:
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
     """Return whether a series is dropped because it is a consequence of another one, which notifies instead.
 
-    A series that began at least ``GROUP_WAIT`` before the other one stays: it has notified, and dropping it
-    would report it as resolved. It also stays if the other one has a lower witness level, because the rules
-    could then reject the other one, and neither would notify.
+    A consequence that began at least ``GROUP_WAIT`` before the main series stays: it has notified, and
+    dropping it would report it as resolved. The consequence also stays if the main series has a lower witness
+    level. The rules could then reject the main series, and neither series would notify.
     """
     part = series[key]
     return any(

@@ -47,7 +47,8 @@ def ending_repair(check: HealthCheck) -> Repair | None:
 class Repairs:
     """Remembers when this sidecar last saw each kind of repair.
 
-    A repair is the end of a problem whose alert can inhibit others, at any sidecar, while writes work.
+    The sidecar sees a repair if writes work, and any sidecar has just resolved a problem whose alert can
+    inhibit others.
     """
 
     def __init__(self) -> None:
@@ -55,8 +56,8 @@ class Repairs:
         self._tolerant_since = inf
         """Since when the cluster has been able to tolerate a failure. Infinite while it can't.
 
-        That must last for ``SETTLES_IN`` seconds: after an election, a voter counts for some seconds even if
-        the new leader can't reach it.
+        The tolerance counts as a repair only after ``SETTLES_IN`` seconds: after an election, a voter counts
+        for some seconds even if the new leader can't reach it.
         """
 
     def update(self, verdict: Verdict, ended: Iterable[Key], now: float) -> None:
@@ -67,7 +68,8 @@ class Repairs:
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
         has_ended = any(name in COVERING for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
-        # A sidecar that is alone drops its own series, so the rules need the old samples again.
+        # A sidecar that is alone drops its own series, so the rules need the old samples of the silent
+        # sidecars again. Forget the repairs, because they make the rules ignore those samples.
         if verdict.alone:
             self._seen_at = dict.fromkeys(Repair, NEVER)
         elif has_ended and verdict.writes:

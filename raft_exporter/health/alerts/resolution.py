@@ -32,7 +32,7 @@ TEST_ENDED: Final = "The test alert has ended."
 _UNNOTICED: Final = 5.0
 """Seconds that are added to the estimated length of an outage: the sidecars can miss its start and end."""
 _SAME_PAGE: Final = 30.0
-"""Seconds after the end of an outage's series in which a new outage counts as the same one.
+"""Seconds after the end of an outage's series in which a new outage counts as a part of the old one.
 
 The pager may not have received the end of the first one yet.
 """
@@ -73,8 +73,9 @@ class Resolutions:
     def _follow(self, verdict: Verdict, outages: Sequence[Problem], probed: Measurement | None) -> None:
         """Find the start of the present outage, and its end if the write probes have measured that.
 
-        The best start is the first failed probe, then the last time that writes worked, and else the start of
-        the oldest problem. A sidecar that has missed the start takes it from a report.
+        The start is the first of these times that is known: the first failed probe, the last time that writes
+        worked, or the start of the oldest problem. A sidecar that has missed the start takes it from a
+        report.
         """
         self._outage_at = verdict.vote.now
         if self._began is None:
@@ -107,7 +108,8 @@ class Resolutions:
         """Return the resolution text for a problem that has ended. Empty without evidence of a repair."""
         check = problem.check
         # While writes are not known to work, only an alert about writes gets a text. Any other alert may be
-        # about to be inhibited, and its resolved notification is then sent much later.
+        # about to be inhibited. Its resolved notification is then sent much later, when the text is out of
+        # date.
         if not verdict.writes:
             return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
         # A new leader is no proof of a repair yet. But an alert about writes needs some text: without one,

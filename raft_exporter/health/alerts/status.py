@@ -41,7 +41,7 @@ _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again 
 _ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
 """The hint of a new sidecar that has no addresses of the others, although they ask it for a report."""
 _NEW_SIDECAR: Final = 30.0
-"""Seconds in which sidecars that restart together come back, and find an open problem again."""
+"""Seconds that sidecars need after a joint restart to come back, and to find an open problem again."""
 
 
 class _Listed(Protocol):
@@ -184,8 +184,8 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
     """Return the doubt of a sidecar that does not know the members of its cluster, with the likely reason.
 
-    Beside a sealed server, all servers may be sealed. The text is then that of the page for this case, which
-    only Prometheus or the other sidecars can confirm.
+    If this sidecar's server is sealed, all other servers may be sealed too. The doubt then has the text of
+    the page about sealed servers. Only Prometheus or the other sidecars can confirm that page.
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:
@@ -228,7 +228,8 @@ def _other_doubts(
     if failed_checks:
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
     yield from _unknown_voters(state, verdict, notices)
-    # If the sidecar has not seen the cluster well, a problem that is pending here may have paged long ago.
+    # If the sidecar has not seen the cluster healthy, it does not know how old a pending problem is. That
+    # problem may have paged long ago, so it is a reason for doubt.
     if not was_well:
         yield from (
             _doubt(problem) for problem in notices.pending if problem.pages or problem.check is NODE_ISOLATED

@@ -32,8 +32,9 @@ class Witness(IntEnum):
 def witness_of(state: ClusterState, verdict: Verdict, *, started: bool, has_suspected: bool) -> Witness:
     """Return how much this sidecar knows. ``started`` is whether its wait for the cluster's start is over.
 
-    ``has_suspected`` is whether it suspected an outage just now. Without the reports of most voters, it then
-    overrules no other sidecar: on slow links, each sidecar sees a leader for a moment now and then.
+    ``has_suspected`` is whether it suspected an outage just now. If it did, and it lacks the reports of most
+    voters, its level is only ``STARTING``. On slow links, each sidecar sees a leader for a moment now and
+    then, and such a moment must not overrule the other sidecars.
     """
     if state.is_member is False or state.was_removed or state.identities.is_outsider:
         return Witness.NO_MEMBER

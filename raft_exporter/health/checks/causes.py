@@ -315,7 +315,8 @@ def may_lead(seen: CheckInput, peer: str) -> bool:
     if any(
         each.leader not in {"", peer} or each.assessment.leaderless for each in seen.known.credible.values()
     ):
-        # The sidecar beside a hung server learns of a failover only from the other sidecars' reports.
+        # The reports show that the member no longer leads. The sidecar beside a hung server can learn of a
+        # failover only in this way.
         return False
     since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
     return not participation.any_log_changed(seen.known, since)
@@ -339,14 +340,15 @@ def why_behind(seen: CheckInput, peer: str) -> Cause | None:
         return observed(seen, peer) or (LOG_UNKNOWN if is_unknown else BEHIND)
     if back_for <= CATCH_UP_TIME:
         return SNAPSHOT
-    # Its log has grown since its return, so it has completed a transfer. But it is still behind.
+    # If the member's log has grown since its return, the member has completed a snapshot transfer. It is
+    # still behind, so it is probably in a loop of transfers.
     if member.log_grew_after > seen.now - back_for:
         return SNAPSHOT_LOOP
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
 def of_disk(seen: CheckInput, peer: str) -> Cause | None:
-    """Return the cause if a member's disk is full, or if it was full and has stored no entry since then."""
+    """Return the cause if a member's disk is full, or was full and the member has stored no entry since."""
     if peer in seen.faults.full_disk:
         return FULL_DISK
     return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in seen.signs else None
@@ -363,8 +365,8 @@ def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, lis
 def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
     """Return the cause for one missing voter. None if no known cause fits."""
     member, absence = seen.state.members[peer], seen.voters[peer].absence
-    # If all voters keep going offline, their standing treats that as a rolling restart. But a rolling restart
-    # does not lose the quorum, so without a quorum these are crashes.
+    # If all voters keep going offline, ``standing.py`` assumes a rolling restart. But a rolling restart does
+    # not lose the quorum. So if the quorum is lost, the repeated failures count as crashes.
     crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
     # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before.
     waits = seen.state.is_sealed(peer, seen.now) or observed(seen, peer) in of_failure(Failure.MEMBERSHIP)

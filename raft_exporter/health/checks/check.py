@@ -57,7 +57,10 @@ class Subject(Enum):
     CLUSTER = auto()
     MEMBER = auto()
     NODE = auto()
-    """The node beside the sidecar. Other sidecars can't check it, and an isolated sidecar still can."""
+    """The node beside the sidecar.
+
+    Only this sidecar can run such a check, and it does so even while the node is isolated.
+    """
 
 
 class Restart(Enum):
@@ -195,7 +198,7 @@ class Finding(NamedTuple):
     """One result of a check's condition: at this moment, the problem exists for a member or the cluster.
 
     A finding has no summary of its own. The summary comes from its cause or its check, because a report tells
-    the other sidecars only the names of those two.
+    the other sidecars only the names of the cause and the check.
     """
 
     peer: str = ""
@@ -223,9 +226,10 @@ class Finding(NamedTuple):
     For example, a voter that is catching up gets more time. A hold does not affect a problem that fires.
     """
     is_recovering: bool = False
-    """Whether the members answer again. The problem then keeps the longer of its old and its new ``hold``.
+    """Whether the members that the finding names answer again.
 
-    Otherwise, the repair would shorten the wait, and fire the alert.
+    The problem then keeps the longer of its old and its new ``hold``. Otherwise, the return of a member could
+    shorten the wait, and so fire the alert.
     """
     cause: Cause | None = None
     detail: str = ""
@@ -273,9 +277,9 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     can_tell: Callable[[CheckInput, Finding], bool] | None = None
     """Returns whether the sidecar has the evidence that would show the end of an earlier finding.
 
-    If it has not, a condition that is false proves nothing, and the problem stays as unverified. ``needs``
-    can't decide that: a need is about all members and causes, but a problem rests on one member and one
-    cause.
+    Without that evidence, a condition that is false proves nothing, and the problem stays as unverified.
+    ``needs`` can't decide that: a need is about all members and causes, but a problem rests on one member and
+    one cause.
     """
     effect: str = ""
     """The sentence about the effect on writes, such as "Writes hang."
@@ -283,9 +287,9 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     Empty if the problem does not affect writes while the cluster has a leader and a quorum.
     """
     stated_effect: str = ""
-    """For a check without ``effect``: the sentence that ends ``summary``, and that the title moves forward.
+    """The sentence about writes that ends ``summary``, in a check without ``effect``.
 
-    An example is "One more failure stops writes."
+    An example is "One more failure stops writes." The title of a notification begins with this sentence.
     """
     one_sidecar: bool = False
     """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
@@ -293,7 +297,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     That sidecar is usually the leader's, or the one at an end of a broken connection.
     """
     of_leader: bool = False
-    """Whether a new leader resolves the problem: it is about the leader, or only its sidecar detects it."""
+    """Whether the election of a new leader resolves the problem.
+
+    That is true of a problem that is about the leader, or that only the leader's sidecar detects.
+    """
     ends_with_sidecar: bool = False
     """Whether the problem ends when its sidecar stops reporting it, and so never becomes unverified.
 
@@ -340,12 +347,16 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     about_voters: bool = False
     """Whether this is a check of the whole cluster whose findings name the missing voters."""
     is_stall: bool = False
-    """Whether the problem is a hung member. To a sidecar that can't see its main loop, it can look online."""
-    is_outage: bool = False
-    """Whether this problem, if another sidecar reports it, ends a new sidecar's wait for the cluster's start.
+    """Whether the problem is a hung member.
 
-    The other sidecar has already waited. Checks that affect writes do this without the flag. Despite the
-    name, writes can still work, as with ``peer_offline``.
+    Such a member can look online to a sidecar that can't see the member's main loop.
+    """
+    is_outage: bool = False
+    """Whether another sidecar's report of this problem ends this sidecar's wait for the cluster's start.
+
+    A new sidecar keeps its problems pending while the cluster may still be starting. If the problem fires at
+    another sidecar, that sidecar has already waited. Checks that affect writes end the wait even without this
+    flag. Despite the name, writes can still work, as with ``peer_offline``.
     """
     member_is_out: bool = False
     """Whether the member with this problem does no work for the cluster.

@@ -91,7 +91,7 @@ _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
 }
 
 _UNREACHABLE_AFTER: Final = 10.0
-"""The least number of seconds for which most servers must be unable to connect to the leader for a page."""
+"""The minimum delay of the page, in seconds, if most servers can't connect to the leader."""
 _GOSSIP_AFTER: Final = 20.0
 """Seconds for which a follower must have failed in gossip before its ticket fires."""
 _RECONNECT: Final = 25.0
@@ -134,9 +134,9 @@ def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
 
 
 def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
-    """Yield a finding about the leader if it works, but too many voters can't forward requests to it.
+    """Yield a finding about a working leader if at least half of the voters can't forward requests to it.
 
-    That is at least half of the voters. Voters that are down count too, because they forward nothing.
+    Voters that are down count too, because they forward nothing.
     """
     failing = {peer for peer, sign in seen.signs if sign == Sign.REQUESTS_FAIL and peer in seen.voters}
     if not failing:
@@ -213,7 +213,10 @@ def _works(seen: CheckInput, leader: str) -> bool:
 
 
 def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
-    """Yield the members that others can't connect to: by a loopback address, a failed probe, or a sign."""
+    """Yield the members that others can't connect to.
+
+    The evidence is a loopback address in the Raft configuration, a failed probe, or a sign.
+    """
     state = seen.state
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
     yield from _failed_connections(seen)
@@ -263,7 +266,10 @@ def _one_way(seen: CheckInput, peer: str) -> Finding:
 
 
 def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
-    """Yield a finding about a working leader if a majority of the voters can't connect to it, or is down."""
+    """Yield a finding about a working leader if a majority of the voters can't connect to it.
+
+    Voters that are down count toward that majority.
+    """
     state, thresholds = seen.state, seen.state.thresholds
     leader = seen.known.any_leader or ""
     if leader not in seen.voters or not seen.voters[leader].takes_part:
@@ -287,10 +293,11 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
     }
     down = _down(seen) if failing.keys() - seen.absent else set()
     if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
-        # If the leader can't open connections either, the followers replace it within this time.
+        # Wait for a possible failover. If the leader can't open connections either, the followers replace it
+        # within this time, and no page is needed.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        # Failures from before this finding count for half of the wait at most. After a partition is repaired,
-        # a report can arrive before its sidecar has probed the leader again.
+        # Failures from before this finding count for half of the wait at most. They can be out of date: after
+        # a partition is repaired, a report can arrive before its sidecar has probed the leader again.
         since = max(seen.now - min(*failing.values(), wait / 2), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
@@ -298,8 +305,9 @@ def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
 def failed_in_gossip(seen: CheckInput) -> list[str]:
     """Return the members that are online in Raft, but that this node's gossip regards as failed.
 
-    If that is true of all other members, and there are several, the fault is at this node, and the result is
-    this node. The result is empty while gossip may still be looking for a member that has just returned.
+    If gossip regards all other members as failed, and there are at least two, the fault is at this node. The
+    result is then this node. The result is empty while gossip may still be looking for a member that has just
+    returned.
     """
     state, own = seen.state, seen.state.own
     if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:

@@ -42,7 +42,8 @@ _NEW_SIDECAR: Final = 35.0
 _NEEDS_KEYS: Final = 2.0
 """Seconds until ``writes_unknown`` fires at a new sidecar whose server is waiting for the unseal keys.
 
-If only this server is sealed, a sidecar that sees a leader overrules the problem in Prometheus.
+The short delay does no harm if only this server is sealed: a sidecar that sees a leader overrules the problem
+in Prometheus.
 """
 
 
@@ -81,7 +82,7 @@ RECURRING: Final = Cause(
     "recurring",
     f"{_SEE_LOGS} Check the servers for a lack of memory or CPU, and for slow disks. A restart rarely helps.",
     "The leader keeps pausing or changing.",
-    # Writes work between two interruptions, so the verdict decides this at each moment.
+    # Writes work between two interruptions, so the verdict decides at each moment whether they are blocked.
     blocks_writes=False,
     effect="Writes fail or hang much of the time.",
 )
@@ -96,7 +97,8 @@ def _no_leader(seen: CheckInput) -> Iterator[Finding]:
     """Yield a finding if there is no lasting leader, although the quorum is not lost.
 
     There are three cases: new leaders keep failing within seconds; short interruptions keep recurring; or the
-    leader is simply missing. The first two fire at once, because their histories have already waited.
+    leader is simply missing. The first two cases fire at once, because ``health/history`` reports them only
+    after they have lasted for a while.
     """
     quorum = seen.quorum
     if quorum is None or quorum.lost:
@@ -122,8 +124,8 @@ def _leaders_keep_failing(seen: CheckInput) -> bool:
 def _why_no_leader(seen: CheckInput) -> Finding:
     """Return a finding with the first cause that fits a missing leader. It has no cause if none fits."""
     state, has_seal = seen.state, seen.sidecar.profile.has_seal
-    # Commits without a named leader show that Raft has elected one. That takes two commits, because the last
-    # packet of the old leader can arrive at any time.
+    # If entries are committed although no leader is named, Raft has elected a leader. The proof takes two
+    # commits, because the last packet of the old leader can arrive at any time.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in seen.voters if (peer, Sign.DISK_WAS_FULL) in seen.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
@@ -189,8 +191,8 @@ def _last_leader_if_stalled(seen: CheckInput) -> str:
     """Return the id of the last known leader if its main loop hangs, and it may still lead. Else empty.
 
     This is for the case that no source names a leader any longer. In some systems, a follower asks the leader
-    who leads. So it loses the name when the leader's API hangs too, although the leader's heartbeats still
-    prevent an election.
+    who leads. So the follower names no leader when the leader's API hangs too, although the leader's
+    heartbeats still prevent an election.
     """
     last = seen.state.node.leader_id
     is_stalled = last in seen.failing and seen.failing[last].detected.reason is Reason.MAIN_LOOP_SILENT
@@ -228,7 +230,8 @@ _API_DOWN: Final = Cause(
     "On {member}, check for a hung disk, a firewall rule for the API port, and too many open files. If you "
     f"can't repair it quickly, restart the server {IF_SAFE}. A hung one needs kill -9.",
     "The API of the leader {member} is not responding.",
-    blocks_writes=False,  # the other servers forward their writes to another port
+    # Writes through the other servers still work, because they are not forwarded to the API port.
+    blocks_writes=False,
     urgent=False,
 )
 _NO_COMMITS: Final = Cause(
@@ -236,7 +239,8 @@ _NO_COMMITS: Final = Cause(
     "Check the followers' disks with df and iostat -x 1, then the disk of {member}. A commit needs most "
     "voters to store the entry.",
     "The leader {member} can't commit entries.",
-    urgent=False,  # the followers can be the cause
+    # The leader need not restart first, because the followers can be the cause.
+    urgent=False,
 )
 PROBES_FAIL: Final = Cause(
     "probes_fail",
@@ -244,7 +248,7 @@ PROBES_FAIL: Final = Cause(
     "server log. Do not restart a server without knowing the cause.",
     "The write probes fail, although {member} is the leader.",
     effect="Writes are blocked.",
-    urgent=False,  # the cause is unknown, so a restart may be wrong
+    urgent=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
@@ -313,13 +317,14 @@ def _no_commits(seen: CheckInput) -> Iterator[Finding]:
 def _unserved(seen: CheckInput) -> Iterator[Finding]:
     """Yield this node if its Raft works, but its server does not answer the requests that need a leader.
 
-    The node's API may be too hung to report its role. So it is enough that no other node reports that it
-    leads.
+    The node's API may be too hung to report its role. So this node counts as the leader unless another node
+    claims to lead.
     """
     state, node, own = seen.state, seen.state.node, seen.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
-    # This kind of API waits for the other members, so a failing member explains a slow answer.
+    # Some APIs wait for the other members before they answer. A failing member then explains a slow answer,
+    # and the leader is not to blame.
     if seen.failing and seen.sidecar.api_may_wait:
         return
     since = max(node.unserved_since, own.detected.since)
@@ -329,7 +334,7 @@ def _unserved(seen: CheckInput) -> Iterator[Finding]:
         cause = _AUDIT if seen.sidecar.profile.has_seal else None
         if state.is_api_down:
             cause = _API_DOWN
-        # With ``progress``, each answer restarts the time.
+        # Each answer advances ``since``. Passing it as ``progress`` restarts the timer of the problem.
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 

@@ -54,8 +54,8 @@ _RELAYED: Final = 10.0
 _WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
 
-Some followers report their log only every 5 s. With this value, the third report with the same index is
-enough.
+Some followers report their log only every 5 s. With this value, three reports with the same index, which span
+10 s, are enough to detect the stall.
 
 After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That raises no
 false alert, because a follower that returns is online only after 3 T. After an interruption of less than T,
@@ -262,7 +262,7 @@ COMMIT_STALLED: Final = HealthCheck(
 
 
 def _commit_slow(seen: CheckInput) -> Iterator[Finding]:
-    # The times are up to a minute old. The node may have lost the leadership since then.
+    # The commit times are up to a minute old, so check that this node still leads.
     if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
         yield Finding(detail=seen.trends.slow_commits)
 
@@ -433,7 +433,8 @@ def _term_too_high(seen: CheckInput) -> Iterator[Finding]:
 def _can_tell_terms(seen: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar can compare a member's term with the leader's.
 
-    It uses its own node's term for the leader's, so it can't tell that about its own node.
+    The sidecar takes its own node's term as the leader's term. So the comparison is impossible if the member
+    is this node.
     """
     known = seen.status and seen.status.term, seen.state.members[finding.peer].term, seen.leader.exists
     return finding.peer != seen.state.node.id and None not in known
@@ -466,7 +467,8 @@ def _leader_unstable(seen: CheckInput) -> Iterator[Finding]:
     if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
         detail = f"That happened {changes} times in the last 15 minutes."
         stops = {each.server.id: each.stops_since(seen.now - CHURN) for each in seen.state.members.voters}
-        # Servers that went offline can explain more than half of the changes.
+        # Name the servers that went offline as the cause, if their stops can explain more than half of the
+        # leader changes.
         if 2 * sum(stops.values()) > changes:
             yield Finding(detail=detail, cause=_LEADERS_STOP, members=[peer for peer in stops if stops[peer]])
         else:

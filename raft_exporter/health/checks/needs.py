@@ -61,7 +61,7 @@ def _has_leaders_report(seen: CheckInput) -> bool:
 
 
 def _commits(seen: CheckInput) -> bool:
-    """Return whether the node shows its commits. Only the leader has to."""
+    """Return whether the node reports its commits, or need not report them because it does not lead."""
     return has_commits(seen, Finding()) or not _leads(seen)
 
 
@@ -84,8 +84,8 @@ def _terms(seen: CheckInput) -> bool:
 def _certificates(seen: CheckInput) -> bool:
     """Return whether the sidecar can see when the certificates expire, or has no sign that TLS is in use.
 
-    The API can show a certificate. Without that, a Raft port that closes the probes suggests TLS, with a
-    certificate that the sidecar can't see.
+    The sidecar can get a certificate from the node's API. If it gets none, and a Raft port closes the probes'
+    connections, that port probably uses TLS with a certificate that the sidecar can't see.
     """
     if seen.sidecar.api_certificate or (seen.sidecar.profile.has_seal and seen.status):
         return True

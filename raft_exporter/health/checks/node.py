@@ -101,8 +101,8 @@ NODE_REMOVED: Final = HealthCheck(
     causes=(_NOT_FORMED,),
     ends_with_sidecar=True,
     caused_by_restart=True,
-    # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. A held
-    # alert would begin at that moment.
+    # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. If the
+    # alert were held, Prometheus would first see it then, after the repair.
     is_held=False,
 )
 
@@ -126,8 +126,9 @@ def _address_changed(seen: CheckInput) -> Iterator[Finding]:
     ):
         return
     detail = f"It uses {address}, but the Raft configuration has {own.server.address}."
-    # If a leader reaches this node at the configured address, both are only spellings of the same address.
-    # That includes this node as the leader, whose own sidecar probes that address.
+    # If a leader reaches this node at the configured address, the two addresses are only different spellings,
+    # and there is no problem. If this node is the leader itself, the probes of its own sidecar test the
+    # configured address.
     leads_unreachable = seen.state.role(seen.now) is Role.LEADER and (
         own.evidence.unanswered or own.evidence.refusals
     )
@@ -404,11 +405,11 @@ def _is_unexplained(seen: CheckInput, peer: str) -> bool:
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
         and member.is_probed
         and not member.removed
-        # ``peer_unreachable`` reports these three faults.
+        # ``peer_unreachable`` reports the faults in the next three lines.
         and member.probe_sign is not Sign.UNRESOLVED
         and peer not in seen.state.identities.at_loopback
         and not (peer in seen.voters and seen.voters[peer].absence is Absence.NOT_FOLLOWING)
-        # ``source_down`` of the member's own sidecar reports this one.
+        # If the member's API is down, the member's own sidecar reports that as ``source_down``.
         and not _reports_api_down(seen, peer)
     )
 
@@ -425,7 +426,7 @@ def _reports_api_down(seen: CheckInput, peer: str) -> bool:
 
 def _state_unknown(seen: CheckInput) -> Iterator[Finding]:
     if _down_sources(seen) or seen.state.was_removed or seen.state.node.opinion.has_no_members:
-        return  # another check names the cause
+        return  # another check reports why the members are not visible
     if not seen.state.knows_members:
         yield Finding(detail="It does not know the members of the cluster.")
         return
@@ -460,14 +461,15 @@ STATE_UNKNOWN: Final = HealthCheck(
     subject=Subject.NODE,
     ends_with_sidecar=True,
     caused_by_restart=True,
-    # If this alert were held, it would begin when RaftExporterDown ends, which silences it until then.
+    # The rule of this alert does not fire while RaftExporterDown fires. If this alert were held, it would
+    # begin when RaftExporterDown ends, after the repair.
     is_held=False,
     may_lack_id=True,
 )
 
 
 def _other_clocks(seen: CheckInput) -> list[float]:
-    """Return by how many seconds the clock of each other sidecar with a credible report is ahead."""
+    """Return by how many seconds each other sidecar's clock is ahead. Only credible reports count."""
     reporting = seen.state.reports.credible(seen.state.thresholds, seen.now)
     return [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
 

@@ -50,7 +50,7 @@ _PROMOTION: Final = 45.0
 _NO_CRASH: Final = frozenset(
     {causes.SEALED, causes.HOST_SILENT, causes.FIREWALL, *causes.of_failure(Failure.MEMBERSHIP)}
 )
-"""The causes that ``CRASHES`` can't stand for, because its first step would not bring these voters back."""
+"""The causes that ``CRASHES`` never replaces, because the step for a crash does not repair them."""
 
 
 def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
@@ -63,7 +63,8 @@ def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> s
 def _common(found: Collection[Cause | None]) -> Cause | None:
     """Return the one cause that all missing voters share. None if they have different causes.
 
-    Voters in a crash loop are down and recovering in turn, so ``CRASHES`` also stands for most other causes.
+    Voters in a crash loop are down and recovering in turn, so their causes differ at any one moment. If one
+    voter has the cause ``CRASHES``, that is the result, unless another voter has a cause in ``_NO_CRASH``.
     """
     if causes.CRASHES in found and _NO_CRASH.isdisjoint(found):
         return causes.CRASHES
@@ -92,7 +93,7 @@ _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
 }
-"""The causes with which a voter may never return. Their steps end with ``LAST_RESORT``."""
+"""The causes that can mean that a voter never returns. Their steps end with ``LAST_RESORT``."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
 """The last sentences of the step for a lost quorum: what to do if the voters can't return.
 
@@ -255,7 +256,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     causes=(_BOOTSTRAPPED, _RECOVERED),
     warm_up=20.0,
     states_effect=True,
-    # This page must outlast the RaftQuorumAtRisk that it inhibits, which ends when the server votes again.
+    # This page must outlast the RaftQuorumAtRisk that it inhibits. That alert ends only when the server votes
+    # again.
     held_longer=45,
 )
 DEPARTED: Final = Cause(
@@ -383,8 +385,8 @@ def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterat
     """Yield a finding about the ends of broken links, if the next election could fail because of them."""
     broken = links.broken_links(seen.known, voters) if seen.faults.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
-        # Count from the break of the link only if no voter is missing. Otherwise, the link can be older than
-        # the failure that makes it matter.
+        # The problem starts at the break of the link only if no voter is missing. Otherwise, the link can be
+        # older than the failure that makes it matter.
         since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
         yield Finding(
             since=since, hold=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))

@@ -57,7 +57,8 @@ def _too_small(seen: CheckInput) -> Iterator[Finding]:
     state, configured = seen.state, seen.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
-    # These members are on their way in or out, or have an alert of their own.
+    # These members do not count as waiting for a promotion: they are still joining, are leaving, or have an
+    # alert of their own.
     arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
     waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
     if configured is not None:

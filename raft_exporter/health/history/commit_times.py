@@ -32,9 +32,9 @@ _COMMIT_SPAN: Final = 15.0
 If a minute passes with fewer commits, the period is dropped, and commits do not count as slow.
 """
 _USUAL_SPANS: Final = 20
-"""How many periods a leader needs for a usual time of its own.
+"""How many periods a leader must measure before its own usual commit time counts.
 
-Until then, that of earlier leaders applies.
+Until then, its commits are compared with the usual commit time of earlier leaders.
 """
 
 

@@ -29,7 +29,7 @@ class DiskHistory:
     def problem(self, free: int | None, now: float) -> str:
         """Add a measurement of the ``free`` bytes.
 
-        Return a sentence about the lack of space, or an empty text.
+        Return a sentence if the disk is nearly full or will be full soon. Otherwise, return an empty text.
         """
         if free is None:
             return ""

@@ -32,19 +32,19 @@ class Elections:
         self._missing = 0.0
         """The seconds without a leader that serves requests, since the last lasting leader."""
         self._first_gap = 0.0
-        """The part of ``_missing`` before the first new leader was elected. 0 until one is."""
+        """The part of ``_missing`` before the first new leader was elected. It is 0 until that election."""
         self._unserved = 0.0
         """The part of ``_missing`` in which the present leader served no requests.
 
-        It counts if that one fails.
+        ``keep_failing`` counts this time only after that leader has failed.
         """
         self._changes = self._short_lived = 0
         """The number of all leader changes, and of those since the last lasting leader."""
         self._first_change_at = self._last_change_at = NEVER
         self.changing_since: float | None = None
-        """Since when leaders keep replacing each other within seconds, even without a gap.
+        """Since when leaders keep replacing each other within seconds. None if that is not happening.
 
-        None: they do not.
+        Such changes count even if there is no time without a leader between them.
         """
 
     def count_changes(self, total: int, now: float) -> None:
@@ -56,7 +56,9 @@ class Elections:
             self._led_since, self._last_change_at = None, now
             if self._short_lived >= _MANY and now - self._first_change_at >= _OUTAGE:
                 self.changing_since = self._first_change_at
-        elif now - self._last_change_at >= _OUTAGE:  # a node that is down never sees the lasting leader
+        # A time without changes also resets the count, because a node that is down never sees a lasting
+        # leader.
+        elif now - self._last_change_at >= _OUTAGE:
             self._short_lived, self.changing_since = 0, None
         self._changes = total
 
@@ -67,10 +69,11 @@ class Elections:
 
         A leader that ``may_have_restarted`` counts as missing. A leader is lasting after 5 s if it ``serves``
         requests. Otherwise it needs 20 s, because an API can name a server that then fails to become active.
-        After that time, the checks for an unresponsive leader have fired.
+        If the leader still serves nothing after 20 s, the checks for an unresponsive leader have fired.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
-        if leader.exists and leader_since > self._lasted_at:  # it may be down again already
+        # A new leader ends the first gap, even if that leader is already down again.
+        if leader.exists and leader_since > self._lasted_at:
             self._first_gap = self._first_gap or self._missing
         if not leader.exists or may_have_restarted:
             self._missing += elapsed
@@ -89,7 +92,8 @@ class Elections:
     def keep_failing(self) -> bool:
         """Whether the cluster has been without a leader for another 20 s after a short-lived one.
 
-        The gap before that first new leader does not count, and a single further election is too short.
+        The gap before the first new leader does not count. One further election takes less than 20 s, so it
+        is not enough.
         """
         return self._missing - self._unserved - (self._first_gap or self._missing) >= _OUTAGE
 

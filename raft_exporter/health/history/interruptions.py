@@ -17,16 +17,16 @@ _WINDOW: Final = 300.0
 _SHORTEST: Final = 2.0
 """Seconds below which an interruption does not count. Two that are closer together count as one."""
 _MOST_RESTARTS: Final = 5
-"""The most interruptions that a rolling restart is expected to cause within the window, in any cluster."""
+"""The most interruptions that a rolling restart can explain in the window, however large the cluster is."""
 _MARGIN: Final = 2
-"""How many more interruptions than a rolling restart explains are needed for a page.
+"""A page needs this many interruptions in addition to those that a rolling restart explains.
 
-One of these can still be routine: a restarted server that is slow to return.
+One additional interruption can still be routine, for example if a restarted server is slow to return.
 """
 _SHARE: Final = 0.25
-"""The share of the time from the first to the last interruption that they must fill to count as recurring.
+"""Interruptions count as recurring only if they fill this share of the time from the first to the last.
 
-The longest interruption is left out of both.
+The longest interruption is subtracted from both the interrupted time and the total time.
 """
 _CALM: Final = 60.0
 """Seconds without an interruption after which the page ends."""
@@ -54,8 +54,8 @@ class Interruptions:
         voters in the cluster.
 
         ``paged_at`` is when a different check last paged for an outage. Interruptions that began before then
-        raise no second page, because that would outlast the first one, and arrive after the repair. For
-        example, a disk that keeps hanging only raises ``leader_stalled``.
+        raise no second page, because the second page would outlast the first one, and arrive after the
+        repair. For example, a disk that keeps hanging only raises ``leader_stalled``.
         """
         spans = self._spans
         if since is not None:

@@ -25,7 +25,7 @@ The sidecar knows the log indexes only to within a second or two.
 """
 
 CATCH_UP_TIME: Final = 75.0
-"""Seconds that a returning member gets to catch up with the leader, in addition to those for its restart.
+"""Seconds that a returning member gets to catch up with the leader, in addition to its time to restart.
 
 For comparison, a snapshot of 500 MB takes 40 s at 100 Mbit/s.
 """
@@ -36,9 +36,9 @@ TRAILING_LOGS: Final = 10_240
 _BATCH: Final = 64
 """The entries that the leader sends at once (``MaxAppendEntries``)."""
 _STANDSTILL: Final = 6
-"""Seconds for which a log index must stay the same to stand still.
+"""Seconds for which a member's log index must stay the same before the log counts as standing still.
 
-Some followers report it only every 5 s.
+Some followers report their index only every 5 s.
 """
 
 _SAMPLES: Final = 60
@@ -137,7 +137,7 @@ class LogHistory:
     def has_lost_log(self, member: Member, now: float) -> bool:
         """Return whether a member's log was known before it left, and no source shows it since its return.
 
-        It may have lost its data. For example, a server without data rejects the token with which its
+        The member may have lost its data. For example, a server without data rejects the token with which its
         sidecar reads the log. So the member has not caught up, however long that lasts.
         """
         away_at = self._away_at.get(member.server.id)
@@ -170,7 +170,8 @@ class LogHistory:
             self._samples.clear()
             return
         if term != self._term and any(earlier > index for _, earlier, _ in self._samples):
-            self._samples.clear()  # the former leader had entries that it never replicated
+            # The old samples are invalid: the former leader had entries that it never replicated.
+            self._samples.clear()
         self._term = term
         if not self._samples or now - self._samples[-1][0] >= 1:
             followers = {
@@ -184,7 +185,7 @@ class LogHistory:
         self._away_at[member.server.id] = away_at
         is_online = member.detected.state is State.ONLINE
         if behind is None and is_online:
-            behind = self._behind(member, now)  # use its last index from before it was away
+            behind = self._behind(member, now)  # use the member's last index from before its absence
         if _installs(member) or (behind or 0.0) > CAUGHT_UP or (is_online and self.has_lost_log(member, now)):
             self._catching_up.add(member.server.id)
 
@@ -245,7 +246,8 @@ class LogHistory:
         if index is None or not self._samples:
             return None
         behind = max(at - self.exceeded_at(index, at), 0.0)
-        # If the leader was already ahead in the oldest sample, the real lag can be much longer.
+        # If the leader was already ahead in the oldest sample, the real lag can be much longer. A small
+        # result then proves nothing, so the lag is unknown.
         return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
 
 

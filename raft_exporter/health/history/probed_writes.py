@@ -100,8 +100,8 @@ def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> b
     """Return whether these failures show that the cluster takes no writes.
 
     A sidecar that has no probe, or can't tell, abstains. So if only two of five sidecars have the probe,
-    their failures are enough. A sidecar that sends no report does not abstain, because this one may be cut
-    off from a majority that works.
+    their failures are enough. A sidecar that sends no report does not abstain, because it may belong to a
+    working majority from which this sidecar is cut off.
     """
     if len(failing) >= majority(voters):
         return True

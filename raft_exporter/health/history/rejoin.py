@@ -1,7 +1,7 @@
 """For how long this node has had no leader, while other nodes have one.
 
 The other sidecars measure that too, but each starts from zero when it restarts. ``quorum_at_risk`` reads this
-count, so that a node which has long failed to rejoin gets no more time for it.
+count, so that a node which has long failed to rejoin gets no additional time to rejoin.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ class Rejoin:
         self._updated_at: float | None = None
 
     def update(self, now: float, *, is_leaderless: bool, others_have_leader: bool) -> None:
-        """Add the time until the observed time ``now``."""
+        """Count the time from the last update until the observed time ``now``, or reset the count."""
         if not is_leaderless:
             self.missed_leader_for = 0.0
         elif others_have_leader and self._updated_at is not None:

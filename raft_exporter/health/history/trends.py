@@ -83,9 +83,9 @@ class Trends:
         self.disk_full_at = NEVER
         """When the disk was last full."""
         self.certificate_change: Sign | None = None
-        """How the node's certificate differs from the last one with which it had a leader.
+        """How the node's certificate differs from the last one with which the node had a leader.
 
-        None: it does not.
+        None if there is no difference that matters.
         """
         self._certificates = CertificateHistory()
 
@@ -106,7 +106,8 @@ class Trends:
 
         ``paged_at`` is when a check last paged for an outage: see :meth:`Interruptions.update`.
         """
-        if not state.isolated:  # all changes that an isolated node missed count as one
+        # Leader changes are not counted during an isolation. Afterwards, they all count as one change.
+        if not state.isolated:
             self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
         self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
@@ -130,7 +131,8 @@ class Trends:
         since = min((start for start in starts if start is not None), default=None)
         self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
         if self.interruptions.recurring_since is not None:
-            # The page about recurring interruptions explains these leader changes. No ticket must follow.
+            # The page about recurring interruptions explains these leader changes. Forget them, so that no
+            # ticket about frequent leader changes follows.
             self._leader_changes.forget()
         self._update_members(state, leader, now)
 
@@ -186,18 +188,20 @@ def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) 
 def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:
     """Return since when no leader serves, without regard to the write probes. None if a leader may serve.
 
-    The followers name a leader that has paused until their election timeout, which can be 10 s. So a leader
-    that does not answer counts like a missing one.
+    If a leader pauses, the followers keep naming it until their election timeout, which can be 10 s. So a
+    leader that does not answer counts like a missing one.
     """
     if not state.speaks_for_cluster or state.has_just_woken(now):
         return None
     reported = state.reports.leader(state.thresholds, now)
-    # A server that has paused does not tell its own sidecar that it still leads.
+    # A paused server does not tell its own sidecar that it still leads. So if the leader is unknown, use the
+    # leader that the node named last.
     last_named = state.node.leader_id if leader.exists is None else ""
     member = state.members.get(leader.id or reported or last_named)
     if member is None:
         return now if leader.exists is False else None
     is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
     if member.detected.state is State.STALLED or is_silent:
-        return now - state.thresholds.suspect_after  # the detection has taken that long
+        # The interruption began earlier, because the failure detector needs ``suspect_after`` to notice it.
+        return now - state.thresholds.suspect_after
     return None

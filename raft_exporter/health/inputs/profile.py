@@ -21,7 +21,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """
 
     command: str = ""
-    """How the command line of a server begins. It identifies the server's unit in the journal."""
+    """The first words of a server's command line, by which its systemd unit is found in the journal."""
     container: str = ""
     """The server's container in the official Helm chart."""
     has_seal: bool = False
@@ -34,7 +34,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     start_if_down: str = "Start {it} if necessary."
     """The last sentence of a repair after which the server may or may not still be running."""
     boot: str = "start it"
-    """How to get a powered-off host's server back. It completes the sentence "If a host is off, ..."."""
+    """How to bring a server back if its host is off. It completes the sentence "If a host is off, ..."."""
     unseal: str = "Unseal {member}."
     """How to get a sealed server back."""
     unseal_too: str = ""
@@ -50,7 +50,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     remove_address: str = ""
     """Replaces ``remove_peer`` if the sidecar knows only the member's address.
 
-    Empty: the command is the same.
+    If it is empty, ``remove_peer`` also works with an address.
     """
     join: str = "Let {member} join the cluster."
     """How a server that runs without data becomes a member."""
@@ -75,7 +75,11 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     restore: str = "Set up a new cluster with empty data directories, and restore your latest backup into it."
     """How to get the data back if no member has it."""
     id_file: str = ""
-    """The file with the id of a server, if its API names servers by their addresses without a token."""
+    """The file in which a server stores its id.
+
+    The recovery plan names this file if the sidecar knows only the addresses of the servers, because it has
+    no token.
+    """
     non_voter_setting: str = "the setting that lets it join without a vote"
     instead: Mapping[str, str] = {}
     """Parts of first steps that do not work where the server runs, as in a pod, with their replacements."""

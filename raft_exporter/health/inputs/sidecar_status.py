@@ -85,9 +85,9 @@ class SidecarStatus(Struct, frozen=True):
     uses_reports: bool = True
     """False if the configuration turns the reports off."""
     write_probe: WriteProbeState | None = None
-    """None if the write probe is off."""
+    """The state of this sidecar's write probe. None if the probe is off."""
     test_alert: bool = False
-    """An operator tests alert delivery."""
+    """Whether an operator has started a test of alert delivery with ``test-alert``."""
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
 

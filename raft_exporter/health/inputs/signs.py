@@ -41,9 +41,9 @@ class Meaning(Struct, frozen=True, kw_only=True):
     summary: str
     step: str
     refuses_clients: bool = False
-    """If the leader's API shows the sign, new connections fail for every client."""
+    """Whether new connections fail for every client if the leader's API shows this sign."""
     at_raft_port: tuple[str, str] | None = None
-    """The finding and the hint of ``doctor``, if a probe can show the sign."""
+    """What ``doctor`` prints if a probe of a Raft port shows the sign: the finding, and a hint."""
 
 
 MEANINGS: Final = {

@@ -45,7 +45,10 @@ class TemplateContext(Struct, frozen=True):
     others: str = _ANY_OTHER
     profile: Profile = GO_SERVICE
     is_name: bool = True
-    """False if ``names`` has only a description such as "a voter". That is capitalized to start a text."""
+    """Whether ``names`` has real names, and not only a description such as "a voter".
+
+    A description is capitalized at the start of a text, and a name is not.
+    """
     server: Server = _ANY_SERVER
     """The first of the members, for a command that takes only one. ``{one}`` is its name, ``{id}`` its id."""
     other_voters: Sequence[Server] = ()

@@ -20,11 +20,11 @@ A write that is sent during a short pause often succeeds before its timeout. Wit
 would go unnoticed.
 """
 FAILED_AFTER: Final = 5.0
-"""Seconds after which an open probe has failed."""
+"""Seconds after which an unanswered probe counts as failed."""
 BRIEF_REFUSAL: Final = 10.0
-"""Seconds for which a rejected token need not be invalid.
+"""Seconds for which a server can reject the probe's token before the token counts as invalid.
 
-Some servers reject valid ones as they take over.
+Some servers reject valid tokens while they take over as leader.
 """
 
 
@@ -42,7 +42,7 @@ class WriteProbeLog:
         self._working_since: float | None = None
         """Since when all probes have worked, and none of them was slow."""
         self._failing_since: float | None = None
-        """When the first of the probes was sent that have failed since the last success."""
+        """When the first failed probe after the last success was sent."""
         self._refused_since: float | None = None
         """Since when each probe has ended with "can't tell", as when the server rejects the token."""
 

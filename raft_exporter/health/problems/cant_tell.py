@@ -26,7 +26,8 @@ _NEEDED_BY: Final = {
 _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 """The states in which a member has a problem of its own.
 
-That problem replaces an earlier one whose source is lost, so the earlier one need not stay unverified.
+If the sidecar has lost the source for an earlier problem of that member, the new problem replaces the earlier
+one, which then need not stay unverified.
 """
 
 
@@ -89,7 +90,8 @@ class CantTell:
                 check.is_warm and check.is_warm(seen)
             ):
                 self._cold_at[check.name] = seen.now
-        # A condition that was true during the warm-up can be much older than this sidecar knows.
+        # A condition that was true during the warm-up can be much older than this sidecar knows. So its check
+        # keeps warming up until the problem fires or the condition ends.
         maybe_older = {
             name for (name, _), since in waiting.items() if since <= self._cold_at[name] or not has_started
         }

@@ -89,7 +89,8 @@ _PARTS: Final = (
 
 COVERS: Final = (
     *(row._replace(are_parts=True) for row in _PARTS),
-    # Without a leader, a server can neither check nor renew a token.
+    # This row includes the token alerts, because a server without a leader can neither check nor renew a
+    # token.
     Cover(
         "RaftQuorumLost",
         Reach.CLUSTER,
@@ -106,13 +107,14 @@ COVERS: Final = (
     ),
     # The step for a stalled leader is to kill it, and the election that follows can be slow.
     Cover("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
-    # A stalled leader's API can hang too. RaftLeaderUnresponsive would inhibit the ticket about that, but it
-    # is a part of RaftLeaderStalled, and so does not fire.
+    # A stalled leader's API can hang too. That raises RaftSourceDown, which RaftLeaderUnresponsive normally
+    # inhibits. But RaftLeaderUnresponsive is a part of RaftLeaderStalled, and so does not fire.
     Cover("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
     Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
-    # With two clusters, the steps of these alerts can destroy the only copy of some writes.
+    # With two clusters, an operator who follows the advice of the inhibited alerts can destroy the only copy
+    # of some writes.
     Cover("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
     Cover("RaftTwoClusters", Reach.SAME_MEMBER, ("RaftStaleLeader",)),
     # A RaftSplitBrain without the label ``term`` means that each server is alone in a cluster of its own.
@@ -124,7 +126,8 @@ COVERS: Final = (
     ),
     Cover("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
     Cover("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
-    # Only for alerts without a member. If they name a member, the ticket about that member inhibits them.
+    # This row inhibits only the sidecar alerts that name no member. If such an alert names a member, the
+    # ticket about that member inhibits it.
     Cover("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
     # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
     # names them inhibits the page that does not.

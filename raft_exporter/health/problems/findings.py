@@ -22,9 +22,10 @@ from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
-"""Seconds for which a new sidecar waits at most for a new cluster to start. Its problems stay pending.
+"""The most seconds for which a new sidecar waits for a new cluster to start.
 
-The wait ends earlier if there is evidence that the cluster has run, such as all voters being online.
+The sidecar's problems stay pending during this wait. The wait ends earlier if there is evidence that the
+cluster has run, such as all voters being online.
 """
 _AT_RISK: Final = QUORUM_AT_RISK.name, ""
 _SHORT_OUTAGE: Final = 30.0
@@ -35,7 +36,7 @@ Such a short outage may never page itself, so it must not keep delaying the page
 _OUTAGES: Final = {check.name for check in CHECKS if check.is_outage or check.affects_writes}
 """The checks that end the wait for the cluster's start if they fire at another sidecar.
 
-That sidecar has already waited.
+That sidecar has already waited for the start, so this sidecar need not wait again.
 """
 
 
@@ -45,7 +46,10 @@ class Findings:
     def __init__(self) -> None:
         self.firing: dict[Key, Problem] = {}
         self.pending: dict[Key, Problem] = {}
-        """The problems whose condition is true, but that do not fire yet, of checks with ``show_pending``."""
+        """The problems whose condition is true, but that do not fire yet.
+
+        Only the checks with ``show_pending`` have entries here.
+        """
         self.cant_tell = CantTell()
         self.absent: dict[str, Absence] = {}
         """The voters that are missing."""

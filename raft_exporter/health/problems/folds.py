@@ -15,9 +15,9 @@ from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.problem import Phase, Problem
 
 RELATED: Final = "related"
-"""The fold of a problem that adds information to the problem that is shown for its incident."""
+"""Marks a folded problem that adds information to the problem that is shown for its incident."""
 REPEATED: Final = "repeated"
-"""The fold of a problem that adds nothing to the problem that is shown for its incident."""
+"""Marks a folded problem that only repeats the problem that is shown for its incident."""
 
 
 def folds_of(

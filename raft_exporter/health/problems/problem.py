@@ -68,7 +68,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     own: bool = False
     """Whether this sidecar has found the problem itself, and does not only know it from reports."""
     missing_ids: tuple[str, ...] = ()
-    """For ``quorum_at_risk``: the voters that most of its sidecars name. The alert has them as a label."""
+    """For ``quorum_at_risk``: the voters that most of the ``sidecars`` name.
+
+    The alert has these ids in its label ``missing``.
+    """
     leader: str = ""
     """The id of the leader when the sidecars last agreed on the problem. Empty if there was none."""
     blocks_writes: bool | None = False

@@ -64,7 +64,8 @@ class UnobservedMembers:
         self._not_following_at = unproven | {
             peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
         }
-        return set(unproven) if seen.leader.id else set()  # without a leader, no voter can follow
+        # Without a leader, no voter can follow one, so the result is empty.
+        return set(unproven) if seen.leader.id else set()
 
 
 def _reported_stalls(state: ClusterState) -> Iterator[str]:

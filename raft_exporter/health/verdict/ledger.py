@@ -69,9 +69,10 @@ class Ledger:
         )
 
     def completed(self, problem: Problem) -> Problem:
-        """Return a problem from other sidecars' reports, with the start and the members from its record.
+        """Return a problem from other sidecars' reports, with its start and its members filled in.
 
-        A report carries neither. A problem that this sidecar has found itself is returned unchanged.
+        A report carries neither of them, so they come from the ledger's record of the problem. A problem that
+        this sidecar has found itself is returned unchanged.
         """
         known = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
         if known is None or problem.own:
@@ -139,8 +140,8 @@ class Ledger:
     def reported_unverified(self, fresh: Set[str]) -> tuple[UnverifiedProblem, ...]:
         """Return the unverified problems for the report, so that a sidecar that restarts learns of them.
 
-        ``fresh`` are the members whose sidecars have reported lately. A problem that only one sidecar can
-        detect is included as soon as that sidecar is not among them.
+        ``fresh`` are the members whose sidecars have reported lately. A firing problem that only one sidecar
+        can detect is included too, as soon as that sidecar's report is late.
         """
         late = {
             problem.key
@@ -222,7 +223,9 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
         return True
     reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
     if any(lacks_node_source(received, problem) for received in reports):
-        return False  # version 0.4.0 reports such a problem as resolved
+        # Ignore ``resolved`` in the reports: version 0.4.0 reports a problem as resolved after it has only
+        # lost the source.
+        return False
     return any(problem.key in received.assessment.resolved for received in reports)
 
 

@@ -23,8 +23,9 @@ class ProbeMeter:
         self._proven_until = NEVER
         """When the probes through most voters last failed or were slow.
 
-        A later period of working writes never begins before this time, even if one probe has worked all
-        along.
+        This time is the earliest start of the next period of working writes. That period normally starts when
+        the oldest run of successful probes began. But one probe can keep working during an outage, and the
+        period would then overlap the outage.
         """
 
     def update(self, verdict: Verdict, *, woke_at: float) -> Measurement | None:
@@ -33,7 +34,8 @@ class ProbeMeter:
         Normally, an outage needs failing probes through most voters. One failing probe is enough if no other
         one works, and the sidecar is alone or the checks find an outage. For example, the last host that has
         power has only its own probe. If that host was only cut off, the other sidecars report later that
-        their probes have worked all the time, and their period overrules its own.
+        their probes have worked all the time, and their period of working writes overrules the outage that
+        this sidecar has measured.
 
         ``woke_at`` is the end of the sidecar's last start, pause or isolation.
         """

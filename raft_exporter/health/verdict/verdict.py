@@ -41,7 +41,7 @@ class Verdict(Struct, frozen=True, kw_only=True):
     writes: bool | None
     """Whether clients can write through most servers. None if the sidecar can't tell."""
     inferred_writes: bool | None
-    """Whether writes work according to all evidence except the write probes. None if that can't tell.
+    """Whether writes work by all evidence except the write probes. None if that evidence is not enough.
 
     The restart advice reads this. Blocked writes relax some of its conditions, and a failing probe alone must
     not do that.
@@ -136,7 +136,9 @@ def judge(
         if no_leader.cause is RECURRING:
             proven[_NO_LEADER] = replace(no_leader, blocks_writes=not commits)
         elif commits and no_leader.cause is not SHORT_LIVED:
-            del proven[_NO_LEADER]  # a check keeps firing for a moment after its condition has ended
+            # The leader commits, so the problem is over. A check keeps firing for a moment after its
+            # condition has ended.
+            del proven[_NO_LEADER]
         else:
             # While ``no_leader`` fires, a leader that some sidecars still name does not count.
             is_denied = no_leader.phase is Phase.FIRING
@@ -195,7 +197,8 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
     if check.restart is Restart.FIRST and vote.follows_successor(problem.peer):
-        return False  # the check of a former leader keeps firing for a moment
+        # The member no longer leads. Its problem only keeps firing for a moment after the failover.
+        return False
     if check.needs_one_sidecar:
         return True
     if alone or check is WRITES_UNKNOWN or (check is QUORUM_LOST and not (quorum and quorum.lost)):
@@ -235,16 +238,17 @@ def _has_leader(
         return True
     if any(problem.check.means_no_majority for problem in problems):
         return False
-    # Telemetry can show that there is a leader, without its name, and that counts. But if this node names a
-    # member, the vote has just rejected that member, so the answer is unknown.
+    # Telemetry can show that there is a leader without naming it, and the result is then True. But if this
+    # node names a member, the vote has just rejected that member, so the answer is unknown.
     own = leadership(state, now)
     return (own.exists and own.id not in state.members) or None
 
 
 def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
-    """Return whether the named leader answers again after a possible restart, which would end its term.
+    """Return whether the named leader answers again after a possible restart.
 
-    If it still refuses this sidecar, the reason can be a firewall that affects no other host.
+    After a restart, that server is only a follower. If the leader still refuses this sidecar's connections,
+    the result is False, because the reason can be a firewall that affects no other host.
     """
     is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
     return is_back and may_have_restarted(state, vote.leader, vote.now)
@@ -295,7 +299,7 @@ def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> boo
     cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
     unheard = taking_part - {vote.leader, *vote.credible}
     down = voters.keys() - taking_part if cut_off & taking_part else set()
-    # Once one voter is known to be cut off from the leader, assume the worst of the voters without a report.
-    # If a working voter is cut off, the voters that are down count too.
+    # Once one voter is known to be cut off from the leader, assume that the voters without a report are cut
+    # off too. If a working voter is cut off, the voters that are down also count as unable to forward.
     may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

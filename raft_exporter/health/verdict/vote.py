@@ -145,8 +145,8 @@ class Vote:
     def voters(self, own: Mapping[str, Voter]) -> dict[str, Voter]:
         """Return the agreed standing of each voter. ``own`` has the standings as this sidecar sees them.
 
-        A voter is lost if most sidecars that know about it report it as lost. It counts only if no sidecar of
-        a working voter doubts it. Otherwise, it is at risk or unknown.
+        A voter is lost if most sidecars that know about it report it as lost. A voter counts only if no
+        sidecar of a working voter doubts it. Any other voter is at risk or unknown.
         """
         lost = {
             peer
@@ -218,7 +218,8 @@ class Vote:
             # A claim that no majority works stays pending while it lacks proof, and more sidecars are about
             # to confirm it.
             awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
-            # A sidecar that finds the quorum lost does not report it as at risk, but is not against that.
+            # A sidecar that finds the quorum lost does not report ``quorum_at_risk``. That must not count as
+            # a vote against ``quorum_at_risk``.
             sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
             if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
@@ -374,7 +375,7 @@ class Vote:
         )
 
     def _miss_former_member(self, sidecars: Iterable[str]) -> bool:
-        """Return whether these sidecars miss a voter that was removed before this one started."""
+        """Return whether these sidecars miss a voter that was removed before this sidecar started."""
         return any(peer not in self._state.members for peer in self._missed_by(sidecars))
 
     def _missed_by(self, sidecars: Iterable[str]) -> list[str]:
@@ -445,8 +446,8 @@ class Vote:
     def _voter(self, peer: str, own: Voter, working: set[str]) -> Voter:
         """Return the agreed standing of one voter. ``own`` is its standing as this sidecar sees it.
 
-        ``working`` are the voters that are not lost. If any of their sidecars has an opinion, only those
-        opinions decide whether a voter that is not lost counts.
+        ``working`` are the voters that are not lost. The standing of such a voter comes only from the
+        sidecars of working voters. If none of them has an opinion, the other sidecars' opinions are used.
         """
         opinions = self._opinions.get(peer)
         if not opinions or set(opinions.values()) == {own}:

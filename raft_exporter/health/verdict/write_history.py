@@ -75,7 +75,8 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     )
     doubt = max((now - _earliest_start(outage, problems) for outage in outages), default=0.0)
     if verdict.probes.can_tell and verdict.writes is not True:
-        return WriteSample(now, None, doubt=doubt)  # the probes measure this time more exactly
+        # The sample stays unknown, because the write probes measure this period more exactly.
+        return WriteSample(now, None, doubt=doubt)
     if verdict.vote.leader and any(problem.cause is SHORT_LIVED for problem in problems):
         # The page stays until this leader has lasted, but it may already accept writes.
         return WriteSample(now, None, doubt=doubt)
@@ -93,7 +94,7 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
 def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> bool:
     """Return whether the leader of a Go service could hang unnoticed, because no sidecar hears its main loop.
 
-    The sidecar sends no request that would test such a leader.
+    With a Go service, the sidecar also sends no request that would show whether the leader works.
     """
     return bool(state.inputs.up.get("observer")) and leader in unheard_main_loops(state, now)
 
@@ -101,8 +102,8 @@ def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> boo
 def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
     """Return the earliest time at which an outage may have begun.
 
-    That can be before the start of its problem: with the fault of a voter that was confirmed only just before
-    the outage, or later.
+    The outage can be older than its problem. If a voter's fault was confirmed only just before the outage, or
+    later, the outage may have begun with that fault.
     """
     faults = (
         problem.since
@@ -194,7 +195,8 @@ def impact(
     gaps = _bridged(without(pauses, progress))
     estimated = without(failing, working)
     blocked = union([*gaps, *estimated])
-    # A leader that fails again within seconds may never have served a client.
+    # A short period of working writes between two failures proves nothing: a leader that fails again within
+    # seconds may never have served a client.
     proven = [
         (start, end)
         for start, end in without(working, failing)

@@ -77,8 +77,8 @@ class WriteMeter:
     ) -> Measurement | None:
         """Return the blocked period from the last contact with the previous leader until the next one.
 
-        While there is no next leader, the period ends at the latest status. The result is None if the cluster
-        may have had a leader in between, because only this node had lost it.
+        While there is no next leader, the period ends at the latest status. The result is None if it is
+        possible that only this node had lost the leader, while the cluster still had one.
         """
         node, before, limits = state.node, self._leader, state.thresholds
         if status.leader_id:
@@ -87,8 +87,9 @@ class WriteMeter:
             was_outage, self._is_outage = self._is_outage, False
             if before is None or before.term == status.term:
                 return None
-            # Without the verdict, the gap counts only if it looks like an election. A leader that was cut off
-            # hears of its successor late, and a leadership transfer takes less than a HeartbeatTimeout.
+            # Unless the verdict has confirmed an outage, the gap counts only if it looks like an election.
+            # Two cases do not: a leader that was cut off hears of its successor late, and a leadership
+            # transfer takes less than a HeartbeatTimeout.
             took = node.leader_since - before.contact_at
             is_election = not before.is_own and limits.heartbeat_timeout <= took <= limits.no_leader_after
             return (
@@ -97,7 +98,8 @@ class WriteMeter:
                 else None
             )
         if before is not None and works and now - before.contact_at > limits.no_leader_after:
-            self._leader = before = None  # only this node has lost the leader
+            # Writes work, so only this node has lost the leader. That is not an outage.
+            self._leader = before = None
         self._is_outage = before is not None and (self._is_outage or works is False)
         return Measurement(before.contact_at, node.status_at, False) if before and self._is_outage else None
 

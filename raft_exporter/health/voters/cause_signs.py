@@ -81,7 +81,8 @@ def _ignores_probes(known: VoterInput) -> bool:
 def _lacks_entries(known: VoterInput, trends: Trends) -> bool:
     """Return whether this node is behind the leader, which shows that its existing connections fail too.
 
-    A port that accepts no new connections is then only a symptom. Some servers do one TLS handshake at a
-    time. If the leader's large packets are lost, its handshake hangs, and all others wait behind it.
+    A port that accepts no new connections is then only a symptom of a network fault. For example, some
+    servers do one TLS handshake at a time. If the leader's large packets are lost, its handshake hangs, and
+    all others wait behind it.
     """
     return (trends.log.behind.get(known.own_id or "") or 0.0) > CAUGHT_UP

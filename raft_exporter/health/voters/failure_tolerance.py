@@ -50,7 +50,8 @@ def quorum_of(known: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
         without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
     lost = possible < needed and not participation.leads_fewer_members(known)
-    # Voters at risk add no tolerance, but still help to commit. So only a lost quorum goes below 0.
+    # Voters at risk add no tolerance, but still help to commit. So the tolerance is negative only if the
+    # quorum is lost.
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
     # A voter with an unknown log may be behind. That matters only if the tolerance would be above 0.
     is_known = not unknown and not (without_log and tolerance > 0)

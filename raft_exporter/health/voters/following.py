@@ -26,8 +26,9 @@ _MISSED: Final = ("failed", "not_following")
 def following(known: VoterInput) -> dict[str, bool]:
     """Return, by id, whether each member follows the leader. A member is left out if no source can tell.
 
-    The member's own sidecar knows best. Without its answer, the view of the leader counts, but only against
-    the member: an autopilot can call a server healthy that has received nothing for minutes.
+    The member's own sidecar knows best. Without its answer, the leader's view is used, but only as evidence
+    that the member does not follow. An autopilot can call a server healthy that has received nothing for
+    minutes.
     """
     named = (received.report.leader for received in known.credible.values() if received.report.leader)
     leader = known.any_leader or next(named, None)
@@ -84,7 +85,8 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
 
     The member's state has been unknown since it stopped, and its own sidecar rejects its certificate. If the
     certificate is invalid, the other servers reject it too. If it is only untrusted, the sidecar's settings
-    can be the cause. It then counts only if the leader's autopilot does not regard the member as healthy.
+    can be the cause. The certificate then counts as bad only if the leader's autopilot does not regard the
+    member as healthy.
     """
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):

@@ -102,7 +102,8 @@ def is_behind_firewall(known: VoterInput, member: Member) -> bool:
         return member.detected.reason is Reason.REFUSED and _connects(contact, member.detected.since)
     if member.detected.reason is not Reason.MAIN_LOOP_SILENT:
         return runs_but_refuses(known, member)
-    # This sidecar has not asked its main loop. Only its own sidecar can show that it hangs.
+    # This sidecar can't connect, so its probes have not tested the leader's main loop. The leader counts as
+    # hung only if the leader's own sidecar finds that.
     if member is known.own:
         return not member.evidence.main_loop_stopped
     return contact is None or not contact.unanswered

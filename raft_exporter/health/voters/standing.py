@@ -24,7 +24,7 @@ from raft_exporter.health.voters.following import certificate_signs, following
 from raft_exporter.health.voters.voter_input import VoterInput
 
 REJOIN_TIME: Final = 25.0
-"""Seconds that a running voter gets to find the leader, in addition to those for its restart."""
+"""Seconds that a running voter gets to find the leader, in addition to its time to restart."""
 
 _NOT_APPLYING: Final = 60.0
 """Seconds without an applied entry after which a state machine counts as hung, if entries wait for it.
@@ -86,13 +86,16 @@ class MemberFaults(Struct, frozen=True):
     partitioned: Collection[str] = ()
     """The members that another node can't reach."""
     raft_uses_api_certificate: bool = False
-    """Raft uses the API's certificate. So if a member's sidecar rejects that, the member is cut off too."""
+    """Whether Raft uses the same certificate as the API.
+
+    If so, and a member's sidecar rejects that certificate, the member counts as cut off in Raft too.
+    """
     absent: Mapping[str, Absence] = {}
     """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
     unverified: Collection[str] = ()
-    """The members with a problem of which no sidecar can tell whether it has ended."""
+    """The members with an unverified problem: no sidecar can tell whether that problem has ended."""
 
 
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
@@ -183,7 +186,8 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
     peer, detected = member.server.id, member.detected
     why, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
-    # replication_stalled keeps firing for a HeartbeatTimeout after the member has caught up.
+    # Check the lag too, because ``replication_stalled`` keeps firing for a HeartbeatTimeout after the member
+    # has caught up.
     without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
         why = "is sealed" if peer in known.sealed else why
@@ -192,7 +196,9 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
     elif peer in faults.full_disk:
         why = "has a full disk"
         if detected.state is State.ONLINE and behind is not None and behind <= CAUGHT_UP:
-            return Voter(Standing.AT_RISK, why, absence)  # root can still use the reserved blocks
+            # The voter keeps up, so it is not lost. A server that runs as root can still write to the
+            # reserved blocks of a full disk.
+            return Voter(Standing.AT_RISK, why, absence)
     elif detected.reason is Reason.INSTALLING_SNAPSHOT:
         why, absence = "is installing a snapshot", Absence.CATCHING_UP
     elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):

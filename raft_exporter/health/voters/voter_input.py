@@ -1,6 +1,6 @@
 """The part of the cluster state that the modules in ``voters`` read.
 
-Only this module reads that state itself.
+No other module in ``voters`` reads the cluster state directly.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     has_configuration: bool
     """Whether the node has reported its Raft configuration.
 
-    Else the members are the static or stored ones.
+    If not, the members come from the sidecar's settings, or from its database.
     """
     overrides: Mapping[str, Override]
     sealed: frozenset[str]
