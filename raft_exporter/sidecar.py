@@ -86,7 +86,10 @@ _HTTP: Final = "http"
 _FOREIGN: Final = "the stored state belongs to another node"
 
 _PATIENCE: Final = 10.0
-"""Seconds after which the sidecar reports itself as ready even without evidence: its node can be down."""
+"""Seconds after which the sidecar reports itself as ready, even if it has received no evidence.
+
+The node can be down, so evidence may never arrive.
+"""
 
 _TEST_ALERT_SECONDS: Final = 600.0
 """Seconds after which the test alert ends by itself."""
@@ -122,7 +125,7 @@ class Sidecar:
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
         self._stored_node: str | None = None
-        """The id of the node whose state was in the database, until this node has reported its own id."""
+        """The id of the node whose state was in the database. None once this node has reported its own id."""
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
@@ -198,7 +201,7 @@ class Sidecar:
         await self._observer.close()
         await self._node.close()
         await self._others.close()
-        # In parallel, because the sidecar has to stop within a second.
+        # Run the last steps in parallel, because the sidecar has to stop within a second.
         probes = [asyncio.wait(leaving, timeout=_DRAIN)] if leaving else []
         await asyncio.gather(self._server.close(), self._store.close(), *probes)
 
@@ -293,7 +296,8 @@ class Sidecar:
         try:
             self._detect()
         except Exception as error:
-            self.health.fail(error)  # the state may be outdated, so it must not prove anything
+            # The cluster state may be outdated now, so no health check may draw conclusions from it.
+            self.health.fail(error)
             raise
 
     def _detect(self) -> None:
@@ -304,7 +308,8 @@ class Sidecar:
         # back.
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
-        # Host names spread with the reports. Without reports, each sidecar would use different names.
+        # Name the node after its host only if reports are on, because the other sidecars learn that name from
+        # the reports. Without reports, the sidecars would use different names for one member.
         if self._config.reports.enabled:
             self.state.set_host_name(short_name_at(host_of(self.state.node.address)))
         transitions = self.state.detect(now)
@@ -419,8 +424,7 @@ class Sidecar:
     def _restore(self, stored: Stored) -> None:
         """Restore what the database had at the start, unless it belongs to another node.
 
-        The stored state is not evidence. The members only keep their stored states until real evidence
-        arrives.
+        The stored state is not evidence. A member keeps its stored state only until real evidence arrives.
         """
         self._events.log.restore(stored.events)
         self._writes.restore(stored.writes, stored.measured_writes)
@@ -441,10 +445,10 @@ class Sidecar:
         event(_log, logging.INFO, "stored state", used=used, age=f"{age:.0f}s", node=stored.memory.node)
 
     def _to_store(self) -> Stored:
-        """Return the state to save. While no members are known, the database keeps those that it has."""
+        """Return the state to save. While no members are known, the database keeps its stored members."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        # A roster that was taken from the reports is stored only if the sidecars share a secret. Without one,
-        # any program at a member's address could have sent it.
+        # A roster that was taken from the reports is stored only if the sidecars share a secret. Without a
+        # secret, any program at a member's address could have sent that roster.
         is_trusted = not self.state.roster.is_adopted or self._config.reports.token_file is not None
         return Stored(
             memory,
@@ -540,7 +544,7 @@ class Sidecar:
         await asyncio.to_thread(check_tls, config)
         await asyncio.to_thread(self._probing.check_tls)
         await self._apply_web(config)
-        # Nothing below can fail.
+        # All files are checked, and the following lines can't fail. So a reload is never half applied.
         before, self._config = self._config, config
         self.state.roster.configured = config.cluster.expected_voters
         thresholds = config.node.heartbeat_timeout, config.policy

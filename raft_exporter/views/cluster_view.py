@@ -465,7 +465,8 @@ def _health_view(
 def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem:
     """Return a problem whose text begins with the last contact with each member, the oldest first.
 
-    If the hosts were lost one after the other, a single network cut can't be the cause.
+    The times help the operator to find the cause: if the hosts were lost one after the other, it can't be a
+    single network cut.
     """
     members = (state.members[peer] for peer in problem.members if peer in state.members)
     ages = [(member.contact_age(now) or 0.0, state.name_of(member.server.id)) for member in members]
@@ -526,7 +527,9 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
     """Return the view of the member with this id and name."""
     member, override = state.members[peer], state.overrides.get(peer)
     detected, evidence, heard_at = member.detected, member.evidence, member.heard_at
-    heard_at = max(heard_at, evidence.opaque_at)  # a process that closes the probes may still store entries
+    # A closed probe also counts as a contact here, because a process that closes the probes may still store
+    # entries.
+    heard_at = max(heard_at, evidence.opaque_at)
     is_away = detected.state is State.OFFLINE or detected.reason is Reason.ISOLATED
     return MemberView(
         id=peer,

@@ -53,10 +53,10 @@ _MAX_PROBE_AGE = 5.0
 
 
 class DiagnosticsInput(Struct, frozen=True):
-    """What the checks need in addition to the cluster state."""
+    """What the checks of ``doctor`` need to know about the sidecar, in addition to the cluster state."""
 
     kind: str | None
-    """The system that the node belongs to."""
+    """The system that the node belongs to, such as ``consul``. None if it is unknown."""
     hints: Mapping[str, str]
     """A hint for each API endpoint that is not available."""
     node_error: str
@@ -209,7 +209,7 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
 def _lone_loopback_voter(state: ClusterState) -> Iterator[Check]:
     """Yield a note if the only voter has an address that no other host can reach.
 
-    It does not fail, because that is normal for a single server on a laptop.
+    The note is not a failed check, because such an address is normal for a single server on a laptop.
     """
     voters = [member.server.address for member in state.members.voters]
     if len(voters) == 1 and is_loopback(voters[0]):
@@ -232,7 +232,8 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         yield Check("API", True, "connected")
     elif "node" in around.sources:
         yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
-        # The other hints come from the API's last answer, and may be outdated.
+        # Omit the hints about fields and endpoints. They come from the API's last answer, and may be
+        # outdated.
         return
     elif state.inputs.up.get("observer") or (_had_observer(state) and not not_found):
         yield Check("API", None, NOT_USED)
@@ -252,15 +253,15 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         del hints[metrics]
     for endpoint, hint in sorted(hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
-        # ``str`` is needed because the JSON encoder does not accept a subclass of it.
+        # ``OptionalHint`` is a subclass of ``str``, which the JSON encoder accepts only as a plain ``str``.
         yield Check(endpoint, result, "not available", str(hint))
 
 
 def _had_observer(state: ClusterState) -> bool:
     """Return whether the node's last status came from an observer, even if that is gone now.
 
-    Usually, such a status has the flag ``heartbeats``. With several Raft groups it has not, so it also counts
-    if the observer is down, and no API is in use.
+    Usually, an observer's status has the flag ``heartbeats``. The flag is missing if the process has several
+    Raft groups. So a status also counts as the observer's if the observer is down, and no API is in use.
     """
     status, up = state.node.status, state.inputs.up
     return status is not None and (status.heartbeats or (up.get("observer") is False and "node" not in up))
@@ -459,7 +460,8 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if known.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
-    # A later timeout does not reset ``refusals``, so they count only without an unanswered probe.
+    # ``refusals`` keeps its value when later probes time out. So report a refusal only if no probe is
+    # unanswered.
     if known.refusals and not known.unanswered:
         cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
         return Check(name, False, REFUSES, f"the server is {cause}, or a firewall rejects it")
@@ -478,7 +480,8 @@ def _missing_sources(
 ) -> Iterator[Check]:
     """Yield a note for each kind of evidence that the sidecar lacks, with the setting that adds it.
 
-    The needs that this system can't meet share one note. So do the needs that only wait for a working API.
+    The needs that this system can't meet share one note. The needs that only wait for a working API share
+    another note.
     """
     waiting: list[str] = []
     unsupported: list[str] = []

@@ -34,8 +34,8 @@ class TargetGroup(Struct, frozen=True):
 def target_groups(state: ClusterState, urls: Mapping[str, str]) -> tuple[TargetGroup, ...] | None:
     """Return a group for each member whose sidecar's base URL is in ``urls``, sorted by id.
 
-    None while the members are unknown: Prometheus removes all targets that a response does not contain, but
-    keeps them if there is no response.
+    The result is None while the members are unknown, and the request then fails. Prometheus keeps its targets
+    after a failed request, whereas an incomplete list would remove some of them.
     """
     own = state.node.id
     if own is None or (state.configuration is None and not state.members.keys() - {own}):

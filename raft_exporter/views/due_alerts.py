@@ -51,7 +51,7 @@ class DueAlert(NamedTuple):
 
 
 def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float) -> list[DueAlert]:
-    """Return the alerts that no other one has inhibited, oldest first.
+    """Return the alerts that should have notified, because no other alert inhibited them, oldest first.
 
     ``pauses`` are the times in which no sidecar saw a working leader, and the report ends at ``until``.
     """

@@ -34,7 +34,7 @@ from raft_exporter.views.text_format import Buckets, Family, Sample, render
 from raft_exporter.views.verdict_metrics import VerdictMetrics
 
 CONTENT_KIND: Final = "raft"
-"""The ``kind`` of a node whose API is not used."""
+"""The value of the label ``kind`` in ``raft_node_info`` if the sidecar does not use the node's API."""
 
 _FEW_WRITE_BOUNDS: Final = (0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
 """The bucket bounds of the write probe's histogram in the small set of series (``?series=small``)."""
@@ -59,8 +59,8 @@ class Exposition:
     ``now`` returns the observed time, ``perf`` a monotonic time, ``wall`` the Unix time, ``lag`` the delay of
     the event loop, all in seconds. ``store_errors`` returns the number of database errors, ``kind`` the
     system that the node belongs to, and ``reloads`` the result of the last configuration reload.
-    ``better_url`` returns the sidecar that notifications link to, unless it is this one.
-    ``write_probe`` returns None if that is off.
+    ``better_url`` returns the URL of another sidecar if notifications should link to that one, and else an
+    empty text. ``write_probe`` returns the write probe, or None if the probe is off.
     """
 
     def __init__(
@@ -214,8 +214,8 @@ class Exposition:
             for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
-        # Even the small set needs the 0 of node_isolated: the rules of earlier releases read it for a lost
-        # quorum.
+        # Even the small set needs the 0 of node_isolated: the rules of earlier releases use that series to
+        # detect a lost quorum.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()

@@ -1,6 +1,7 @@
 """Says since when the write probes fail.
 
-That is a measurement, so each view shows it before the problems, which can only name a cause.
+The probes measure the failure of writes directly, whereas a problem only names a cause. So each view shows
+the failed writes before the problems.
 """
 
 from __future__ import annotations
@@ -36,6 +37,7 @@ def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -
         through, since = own_name(state), verdict.vote.now - own.lasted
     else:
         return None
-    # The probes of a host that has just returned are younger than the outage.
+    # Prefer the start of the outage to the first failed probe: on a host that has just returned, the probes
+    # began later than the outage.
     lasting = (each for each in verdict.problems if each.blocks_writes and each.cause is not RECURRING)
     return FailedWrites(through, verdict.vote.now - min(map(health.start_of, lasting), default=since))

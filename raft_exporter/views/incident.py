@@ -153,15 +153,16 @@ def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
 def _dated(period: Period, pauses: Sequence[Span]) -> Period:
     """Return the period of a problem about a missing majority, corrected by what all sidecars saw.
 
-    This applies if the problem was raised during a pause. No sidecar saw a leader then, so even a mere
-    suspicion has alerted. The problem also can't have begun much earlier than its pause.
+    This applies if the problem was raised during a pause. No sidecar saw a leader then, so no sidecar
+    overruled a suspicion, and even a suspected problem has alerted. The problem also can't have begun much
+    earlier than its pause.
     """
     pause = pause_at(pauses, period.raised.at)
     if pause is None or period.raised.check not in _NO_MAJORITY:
         return period
     if period.raised.check == NODE_ISOLATED.name or period.raised.blocks_writes is None:
         period = replace(period, alerted=period.raised.at)
-    # If pauses recur, the problem began with an earlier one.
+    # If pauses recur, the problem can have begun in an earlier pause than the one in which it was raised.
     first = pauses[bisect_left(pauses, min(period.began, pause[1]), key=itemgetter(1))]
     return replace(period, began=max(period.began, first[0] - MAX_GAP))
 
@@ -220,9 +221,13 @@ def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
 
 
 def _cause(problems: Sequence[Period]) -> str:
-    """Return the summary of the worst of these problems, after that of the first if it was much earlier."""
+    """Return the summary of the worst of these problems.
+
+    If the first problem was raised much earlier than the worst one, the text begins with the summary of that
+    first problem.
+    """
     events = [period.raised for period in problems]
-    # A sidecar that is cut off suspects a lost quorum. A confirmed problem explains more.
+    # Prefer confirmed problems to suspected ones, because any sidecar that is cut off suspects a lost quorum.
     confirmed = [event for event in events if event.blocks_writes is not None] or events
     first = min(confirmed, key=attrgetter("at"))
     worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))

@@ -39,7 +39,7 @@ def why_not_one(members: Sequence[MemberView], text: str) -> str:
 
 
 def with_addresses(members: Sequence[MemberView]) -> str:
-    """Return a list of members for an error."""
+    """Return the names and addresses of the first few members, for an error message."""
     listed = [one_line(f"{each.name} at {each.address}") for each in members[:_LISTED]]
     return ", ".join(listed + ["..."] * (len(members) > _LISTED))
 
@@ -65,8 +65,8 @@ def maybe_on_same_host(
     """Return the members of another cluster, ``others``, that may be on the same host as ``member``.
 
     ``member`` belongs to ``cluster``. A host can have several addresses, so two different addresses do not
-    always mean two hosts. For example, vault-2.example.org can be 10.0.0.2. So can 192.168.0.2, if Vault has
-    a network of its own.
+    always mean two hosts. For example, vault-2.example.org can be 10.0.0.2. 192.168.0.2 can be that host too,
+    if Vault has a network of its own.
 
     Different addresses rule out the same host only if both are of one kind (name, IPv4 or IPv6), and the two
     clusters have some host address in common.
@@ -93,7 +93,7 @@ def _kind(host: str) -> str:
 
 
 def _split(address: str) -> tuple[str, int | None]:
-    """Return the host and the port of an address, or the text without a port."""
+    """Return the host and the port of an address. If it has no port, return the whole text and None."""
     try:
         return parse_address(address)
     except ConfigError:

@@ -279,8 +279,7 @@ HEALTH_CHECK: Final = Metric(
     "or empty.",
     ("check", "peer"),
 )
-# The name begins with raft_cluster_, because the metric filters that earlier releases recommend keep that
-# prefix.
+# The name begins with raft_cluster_, so that it passes the metric filters that earlier releases recommend.
 HEALTH_CHECK_ACTIVE: Final = Metric(
     "raft_cluster_check_active",
     _G,

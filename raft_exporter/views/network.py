@@ -14,7 +14,7 @@ from raft_exporter.views.api_responses import Check
 _KINDS: Final = ProbeKind.RAFT, ProbeKind.TLS, ProbeKind.TCP, ProbeKind.SIDECAR
 """The kinds of probe from which the round trip is taken, the best measure first.
 
-If a Raft port answers only members, the requests for the reports of its sidecar remain.
+If a Raft port answers only cluster members, the round trip comes from the requests to that member's sidecar.
 """
 
 

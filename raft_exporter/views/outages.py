@@ -13,7 +13,10 @@ from raft_exporter.views.periods import overlapping
 from raft_exporter.views.times import duration, local_time
 
 _EDGES: Final = 2 * MAX_GAP
-"""Seconds of an outage that may lack evidence, at its start and its end, while it still counts as proven."""
+"""An outage still counts as proven if evidence is missing for up to this many seconds.
+
+That allows for a gap between two samples at the start of the outage, and for one at its end.
+"""
 
 
 class Outage(NamedTuple):

@@ -21,8 +21,8 @@ def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:
     """Return the times in which so many nodes were isolated that the cluster had no leader.
 
     ``events`` is the event log of each sidecar, by the name of its member. An isolated node can't lead, but
-    it can still follow a leader. So all members must be isolated, or two in a cluster of up to three. A
-    member without an event log may have worked.
+    it can still follow a leader. So the proof needs all members to be isolated. In a cluster of up to three
+    members, two are enough. A member without an event log does not count as isolated.
     """
     named = {event.name or event.peer for own in events.values() for event in own if event.after}
     members = len(named | events.keys())

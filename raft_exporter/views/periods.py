@@ -69,7 +69,8 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
         elif event.kind is EntryKind.CHECK_CLEARED and key in began:
             period = _period(began.pop(key), event.at, event.before_for or 0.0, event.alerted_for)
             yield replace(period, is_solved=not event.replaced_by)
-        elif event.kind is EntryKind.STARTED:  # what was active before the restart is raised again
+        # A restart of the sidecar ends all periods. A problem that persists is raised again afterwards.
+        elif event.kind is EntryKind.STARTED:
             yield from (_period(raised, event.at, 0.0, None) for raised in began.values())
             began.clear()
     for key, raised in began.items():

@@ -20,7 +20,7 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
 LOOKBACK: Final = 300.0
-"""Prometheus' lookback, in seconds: for so long, it uses the last value of a series without an end marker.
+"""Seconds for which Prometheus keeps using the last value of a series that has no staleness marker.
 
 That marker is missing if the series ended while Prometheus was restarting.
 """
@@ -42,12 +42,16 @@ class SteadyTexts:
         self._state = state
         self._shown: dict[tuple[Key, str], tuple[str, float]] = {}
         self._causes: dict[tuple[object, ...], str] = {}
-        """The text of each cause at the last scrape. Writing them again would be a fifth of its cost."""
+        """A cache with the text of each cause from the last scrape.
+
+        Building these texts again would take a fifth of the CPU time of a scrape.
+        """
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
         """Return ``texts`` for export at the observed time ``now``: shortened, and with steady numbers."""
         before, self._shown = self._shown, {}
-        names = set(self._state.names().values()) if texts else set()  # a name can be a number
+        # A member's name can be a number, and must not be mistaken for a figure that changes.
+        names = set(self._state.names().values()) if texts else set()
         for key, text in texts.items():
             form = key, _FIGURE.sub(lambda found: found[0] if found[0] in names else "", text)
             known, at = before.get(form, ("", NEVER))

@@ -38,7 +38,7 @@ _KEEP_OFF: Final = (
     "Make sure that no old server can start again. If a disk has survived, use it instead of a snapshot."
 )
 _IDS_SINCE: Final = 3
-"""The version of the Raft protocol since which servers have ids. Before it, peers.json lists addresses."""
+"""The first version of the Raft protocol with server ids. In older ones, peers.json lists addresses."""
 
 
 def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:

@@ -57,7 +57,8 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
     )
     moments: list[Moment] = []
     for event, reporter in ordered:
-        about_itself = event.kind not in _CHECKS and event.peer is None  # such as the start of a sidecar
+        # An event about the sidecar itself, such as its start, is never merged with another one.
+        about_itself = event.kind not in _CHECKS and event.peer is None
         known = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
         if known is None or about_itself:
             moments.append(Moment(event, {reporter: event.at}))

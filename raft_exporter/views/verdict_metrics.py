@@ -55,10 +55,12 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        # A sidecar that can't judge the cluster drops its series without a 0, which would mean "solved".
+        # A sidecar that can't judge the cluster drops its series without exporting a 0 first, because a 0
+        # would mean "solved".
         if witness <= Witness.ALONE:
             self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
-        # The link is a label. It is added before the zeros, so that a series with an earlier link gets its 0.
+        # The link is a label, so a new link starts a new series. Add the link before the ended series are
+        # looked up, so that the series with the old link ends with a 0.
         link = self._better_url()
         alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
         with_zeros = self._ended_alerts.added_to(alerts, now)
@@ -82,8 +84,8 @@ class VerdictMetrics:
     def _may_end_alone(self, check: HealthCheck) -> bool:
         """Return whether a sidecar that can't judge the cluster may still export a 0 for this check.
 
-        It may for the checks of its own node. A node in another cluster also withdraws its tickets, but not
-        its pages: ending them would leave a gap.
+        The sidecar may do so for the checks of its own node. If its node is in another cluster, it also ends
+        its tickets with a 0. It does not end its pages that way, because that would interrupt their alerts.
         """
         is_withdrawn = self._state.identities.is_outsider and check.severity is Severity.WARNING
         return check.subject is Subject.NODE or is_withdrawn
@@ -91,8 +93,9 @@ class VerdictMetrics:
     def _alone(self, now: float) -> list[Sample]:
         """Return the sample of ``raft_cluster_alone`` if this server seems to be a cluster by itself.
 
-        Either it is the only member and leads, or its members are unknown because it rejects the token. A
-        server that was initialized separately does not know the token of the real cluster.
+        There are two cases: the server is the only member and leads, or its members are unknown because it
+        rejects the token. A rejected token is a sign because a server that was initialized separately does
+        not know the token of the real cluster.
         """
         state = self._state
         cluster_id = state.recent_opinion(now).cluster_id

@@ -24,7 +24,7 @@ def names(view: ClusterView) -> dict[str, str]:
 
 
 def leader_text(view: ClusterView) -> str:
-    """Return the leader of the cluster."""
+    """Return a text about the leader: "leader n1", "no leader" or "leader unknown"."""
     leader, exists = view.leadership
     if leader is not None:
         return f"leader {names(view).get(leader, leader)}"

@@ -22,7 +22,7 @@ def write_probe_checks(
 ) -> Iterator[Check]:
     """Yield the check of the write probe. ``probe`` is None if the probe is off.
 
-    In that case, the check is a hint to turn it on, and only appears if ``system`` supports the probe.
+    If the probe is off, the check is a hint to turn it on, and appears only if ``system`` supports the probe.
     """
     if probe is None:
         if system in HAS_WRITE_PROBE:
@@ -41,7 +41,8 @@ def _result(probe: WriteProbe, now: float) -> Check:
     if last is None:
         return Check(_NAME, None, "has no result yet")
     if last.result is WriteResult.CANT_TELL:
-        # A new leader refuses a valid token for some seconds.
+        # The check fails only after a longer refusal, because a new leader refuses a valid token for some
+        # seconds.
         return Check(
             _NAME, False if probe.log.is_refused(now) else None, f"can't tell: {last.error}", last.remedy
         )

@@ -161,7 +161,8 @@ class Access:
         self._requests_left -= 1
 
     def _check_certificate(self, request: web.Request) -> None:
-        # The TLS handshake does not check names, and the settings may have changed since.
+        # Check the certificate on each request. The TLS handshake does not check its names, and the settings
+        # may have changed since the handshake.
         if not self.settings.requires_certificate:
             return
         tls = request.transport.get_extra_info("ssl_object") if request.transport is not None else None
@@ -175,9 +176,10 @@ class Access:
             raise refusal
 
     def _check_sidecar(self, request: web.Request) -> None:
-        """Verify the signature of a request for a report, and raise HTTPUnauthorized if it is required.
+        """Authenticate a request for a report.
 
-        It is required only if the sidecars share a secret, and the token is accepted in its place.
+        If the sidecars share a secret, the request needs a valid signature or the token, or HTTPUnauthorized
+        is raised. Without a shared secret, the signature is optional.
         """
         token = exchange_token(self.token)
         known = self._secrets() if self._secrets is not None else () if token is None else (token,)
@@ -217,7 +219,7 @@ class Access:
 
 
 def came_through_socket(request: web.Request) -> bool:
-    """Return whether a request came through the Unix socket. Only there, the socket name is a path."""
+    """Return whether a request came through the Unix socket, the only socket whose name is a path."""
     transport = request.transport
     return transport is not None and isinstance(transport.get_extra_info("sockname"), str)
 
@@ -238,6 +240,6 @@ def _is_report(request: web.Request) -> bool:
 
 
 def _address(request: web.Request) -> str:
-    """Return the client's address, or its /64 network for IPv6, because one host can use all of it."""
+    """Return the client's address. For IPv6, return its /64 network, which a single host can use."""
     address = ipaddress.ip_address(request.remote or "::")
     return str(address if address.version == 4 else ipaddress.ip_network((int(address), 64), strict=False))

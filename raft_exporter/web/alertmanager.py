@@ -54,9 +54,10 @@ Prometheus needs about as long for a scrape and an evaluation, so both versions 
 """
 _TIMEOUT: Final = 5.0
 _ERROR_SECONDS: Final = 300.0
-"""Seconds for which the alert about an internal error is repeated, and after which each copy expires.
+"""Seconds for which the sidecar keeps sending the alert about an internal error.
 
-The alert then ends together with the alert of the Prometheus rule.
+Each copy expires this many seconds after it was sent. The alert then ends together with the alert of the
+Prometheus rule.
 """
 
 
@@ -71,7 +72,7 @@ class Origin(NamedTuple):
 
     @property
     def labels(self) -> dict[str, str]:
-        """The labels of the cluster, and the added ones."""
+        """The labels that identify the cluster, plus those from ``alertmanager.labels``."""
         added = dict(pair.split("=", 1) for pair in self.config.labels)
         labels = {"namespace": self.namespace, self.config.cluster_label: self.cluster} | added
         return {label: value for label, value in labels.items() if value}
@@ -115,8 +116,8 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "peer": problem.peer_label,
         "severity": check.severity,
     }
-    # A suspicion is not held. It may be false, and would then inhibit real alerts from sidecars that do not
-    # know of it.
+    # The alert of a suspicion is not kept after its problem ends. The suspicion may be false, and its alert
+    # would then inhibit real alerts from sidecars that do not know of it.
     held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.keep_firing
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
@@ -209,7 +210,10 @@ class Alertmanager:
         await self._tasks.close()
 
     async def _run(self, url: str) -> None:
-        """Keep sending the alerts to one Alertmanager. Each has a task, so a slow one delays no other."""
+        """Keep sending the alerts to one Alertmanager.
+
+        Each Alertmanager has its own task, so a slow one delays no other.
+        """
         loop = asyncio.get_running_loop()
         sent: set[str] = set()
         due, failing = 0.0, False

@@ -262,7 +262,8 @@ class Handlers:
         reason = request.query.get("reason", "")
         if reason:
             reason = _text("reason", reason)
-        name = request.match_info["peer"]  # a voter that has left can still have an override, under its id
+        # Try the name as the id of an override first, because a voter that has left can still have one.
+        name = request.match_info["peer"]
         peer = (
             name if any(each.peer == name for each in self._parts.overrides.active()) else self._member(name)
         )

@@ -57,15 +57,15 @@ _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
 """The advice for a sidecar that does not answer.
 
-It is added to the exception as a note, and not to its message, because it fits only if the error ends a
-command.
+The advice is a note of the exception, and not a part of its message. It is useful only if the error ends the
+command, and some commands print the message and go on.
 """
 
 _Query: TypeAlias = Mapping[str, str | int | None]
 """The parameters of a request. Those that are None are not sent."""
 _A = TypeVar("_A", bound=Struct)
 
-# Created here, because msgspec can crash if two threads use a type for the first time.
+# The decoders are created at import, because msgspec can crash if two threads use a type for the first time.
 _CLUSTER: Final = Decoder(ClusterView)
 _HEALTH: Final = Decoder(HealthView)
 _EVENTS: Final = Decoder(Events)
@@ -198,7 +198,8 @@ class SidecarClient:
             members = self.cluster().members
         except ClientError:
             return False
-        # A sidecar that has just started can know only its own node.
+        # Call the name wrong only if the sidecar knows other members. Just after its start, it may know only
+        # its own node.
         return any(not each.own for each in members) and len(find_members(members, name)) != 1
 
     def document(self, path: str) -> bytes:
@@ -286,7 +287,7 @@ class SidecarClient:
                 if (status := response.status_code) != HTTPStatus.OK:
                     raise ClientError(self._refusal(method, status, _reason(content)), status)
                 return content
-        # The exceptions of requests are subclasses of OSError, and requests also lets plain ones through.
+        # The exceptions of requests are subclasses of OSError, and requests can also raise a plain OSError.
         except OSError as error:
             failure = ClientError(f"can't query {self.label}: {cause_of(error)}")
             if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):

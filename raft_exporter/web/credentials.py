@@ -20,11 +20,12 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.server import MAX_CONNECTIONS
 
 MAX_KNOWN: Final = 256
-"""The number of cached password comparisons from which the wrong passwords are dropped from the cache."""
+"""The size of the cache of password comparisons. When it is full, the wrong passwords are dropped."""
 MAX_WAITING: Final = MAX_CONNECTIONS
 """The number of requests of one client address that can wait for a comparison.
 
-A request also waits after its client has disconnected, so that the next request finds the result.
+A request keeps waiting after its client has disconnected, so that the client's next request finds the result
+in the cache.
 """
 
 _BCRYPT_BYTES: Final = 72
@@ -71,7 +72,8 @@ class Passwords:
 
     async def right(self, address: str, name: str, password: bytes) -> bool | None:
         """Return whether the password is correct, or None if too many requests of this address wait."""
-        # The response time must not show whether a user exists.
+        # An unknown user is compared with a dummy hash, so that the response time does not show whether a
+        # user exists.
         stored = self.users.get(name) or b"$2b$%b$%b" % (self._highest_cost(), b"." * 53)
         # The cache key includes the name, because all unknown users have the same dummy hash. A name has no
         # colon, so the key is unambiguous.

@@ -104,7 +104,8 @@ class WebServer:
         """Serve new connections with this TLS context, or without TLS. Open connections stay as they are."""
         if self._runner.server is None:
             await self._runner.setup()
-        # Each server has a copy of the socket. New clients wait in the queue of the socket in the meantime.
+        # Each asyncio server gets a duplicate of the listening socket, so closing the old server leaves the
+        # socket open. New clients wait in the socket's queue while the servers are exchanged.
         servers = [await self._serve(sock.dup(), context) for sock in self._sockets]
         await self._stop_accepting()
         self._servers = servers
@@ -122,14 +123,17 @@ class WebServer:
         for server in self._servers:
             for sock in server.sockets:
                 asyncio.get_running_loop().remove_reader(sock)
-        await asyncio.sleep(0)  # a server that closes at once loses the connections that it has just accepted
+        # Let the event loop run once, because a server that closes at once loses the connections that it has
+        # just accepted.
+        await asyncio.sleep(0)
         for server in self._servers:
             server.close()
 
     async def _serve(self, sock: socket.socket, context: ssl.SSLContext | None) -> asyncio.Server:
         is_local = sock.family == socket.AF_UNIX
         context = None if is_local else context
-        # Not create_unix_server: since Python 3.13, its server deletes the path of the socket when it closes.
+        # Use create_server for the Unix socket too. Since Python 3.13, a server from create_unix_server
+        # deletes the path of the socket when it closes.
         server = await asyncio.get_running_loop().create_server(
             cast("web.Server", self._runner.server) if is_local else self._connect,
             sock=sock,
@@ -138,7 +142,7 @@ class WebServer:
             ssl_handshake_timeout=None if context is None else HANDSHAKE_SECONDS,
         )
         # asyncio uses ``backlog`` both for the connections that it accepts at once and for the kernel's
-        # queue. This raises the second limit again.
+        # queue. So set the length of the kernel's queue again, to a higher value.
         sock.listen(_MAX_QUEUE)
         return server
 
@@ -148,8 +152,8 @@ class WebServer:
             self._rejected(FULL)
             starting = [each for each in self._connections if each.is_starting]
             ready = [each for each in self._connections if not each.is_starting]
-            # Close the least recently used connection of the larger group. So a flood of handshakes can't
-            # displace all established connections, nor the other way round.
+            # Close the least recently used connection of the larger group: those in their handshake, or the
+            # established ones. So neither group can displace the other one completely.
             max(ready, starting, key=len)[0].abort()
         return _Connection(cast("web.Server", self._runner.server)(), self._connections)
 
@@ -225,11 +229,12 @@ async def _bind(text: str) -> list[socket.socket]:
             except OSError as error:
                 if error.errno not in {errno.EAFNOSUPPORT, errno.EADDRNOTAVAIL}:
                     raise
-                missing = error  # often the IPv6 address of localhost
+                # Skip an address that this host does not have. That is often the IPv6 address of localhost.
+                missing = error
             else:
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(1000 * UNREAD_SECONDS))
-                # The kernel holds back a client until it sends data. Until then, it takes no connection slot
-                # and no CPU time of the sidecar.
+                # The kernel holds back a connection until the client sends data. So a silent client takes no
+                # connection slot and no CPU time of the sidecar.
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_DEFER_ACCEPT, int(HANDSHAKE_SECONDS))
                 bound.append(sock)
         if missing and not bound:

@@ -92,7 +92,8 @@ class PageStream:
     async def serve(self, request: web.Request) -> web.StreamResponse:
         """Send events until the page closes, stops reading or is replaced, or until the rights change."""
         transport = request.transport
-        if transport is None or request.method == "HEAD":  # nothing to send
+        # The client has gone, or wants only the headers.
+        if transport is None or request.method == "HEAD":
             return web.Response(headers=_HEADERS)
         rights = self._rights()
         journal, last = self._since(0)

@@ -19,7 +19,8 @@ _MIN_COLUMN: Final = len("refused")
 def connectivity_table(view: ClusterView, names: Mapping[str, str], width: int) -> list[RenderableType]:
     """Return one row per reporting node and one column per member, or the short list if that is too wide.
 
-    Empty while only one node reports, because the table of members shows the same.
+    The result is empty while only one node reports, because the table of members already shows that node's
+    contacts.
     """
     if len(view.reporters) < 2:
         return []

@@ -73,7 +73,8 @@ def _rows(view: ClusterView, names: Mapping[str, str], suspect_after: float) -> 
     for member in view.members:
         silence = member.silence_seconds
         of_any = silence.any
-        # Reports arrive at intervals: a smaller difference means nothing.
+        # Use another node's contact only if it is at least ``suspect_after`` newer than this node's. Reports
+        # arrive at intervals, so a smaller difference means nothing.
         if silence.report is not None and silence.any - silence.report >= suspect_after:
             of_any = silence.report
         yield _Row(names[member.id], silence.any, of_any)

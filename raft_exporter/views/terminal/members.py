@@ -57,7 +57,7 @@ def short_table(view: ClusterView, width: int) -> Table:
 
     Names get the space that is left. A long address is wrapped, but never cut.
     """
-    # An isolated node does not know how far the log of the cluster is.
+    # Show no lag if this node is isolated, because it does not know the cluster's latest log index.
     last = None if view.node.isolated else _last_index(view)
     members = sorted(view.members, key=lambda member: member.state is State.ONLINE)
     rows = [_short_row(member, last) for member in members]

@@ -39,7 +39,7 @@ class Paragraph:
         self._indented = indented
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Render with the width of the console. Without one, such as in a pipe, the text stays one line."""
+        """Render with the width of the console. In a pipe, the text stays one line."""
         text = Text(plain(self._text, options.encoding), self._style)
         width = options.max_width - len(_INDENT)
         lines = [text] if options.no_wrap else text.wrap(console, max(width, 1))
@@ -62,7 +62,10 @@ class ShellCommand:
 
 
 class EffectLine:
-    """The effect with its symbol and its colour. A sidecar before version 0.6.0 reports none."""
+    """The line that sums up the cluster, such as "✓ Healthy", in the colour of that effect.
+
+    The line is left out if the sidecar reports no effect, as before version 0.6.0.
+    """
 
     def __init__(self, health: HealthView) -> None:
         self._effect, self._label = health.effect, EFFECT_LABELS.get(health.effect)
@@ -85,8 +88,8 @@ def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | S
     """Yield a paragraph for each incident, followed by its first step. Only an outage is red.
 
     Each paragraph begins with its stage, such as "warning:". ``verdict`` is a stage that the caller has
-    already shown, such as "critical", which the paragraphs do not repeat. Their text still says if they wait
-    for a restart.
+    already shown, such as "critical", which the paragraphs do not repeat. The text of a problem still says
+    whether it waits for a restart.
     """
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):

@@ -57,8 +57,8 @@ class Screen(Struct, frozen=True):
     """The state of the cluster as one sidecar reports it.
 
     ``watched`` adds a status line and the latest events. ``height`` limits the number of lines: events are
-    dropped first, then the connectivity table is shortened, then the bars are dropped. Members stay.
-    Without ``details``, there is one line per member, and no bars or connectivity.
+    dropped first, then the connectivity table is shortened, then the bars are dropped. The table of members
+    is cut last. Without ``details``, there is one line per member, and no bars or connectivity.
     """
 
     view: ClusterView
