@@ -89,7 +89,7 @@ def _events(client: SidecarClient, errors: list[str]) -> bytes:
         while older and entries[0]["id"] > 1:
             first = entries[0]["id"]
             more, length = _page(client, f"&before={first}")
-            # An older sidecar ignores ``before``.
+            # Filter the events here too, because an older sidecar ignores ``before``.
             older = [each for each in more.entries if each["id"] < first]
             size += length
             if size > MAX_FILE:

@@ -73,7 +73,7 @@ class File(NamedTuple):
     changed_at: float
 
     def decoded(self, kind: type[_T], source: object) -> _T:
-        """Return the content of a JSON file. StoreError names ``source``."""
+        """Return the decoded content of a JSON file. If it is invalid, StoreError names ``source``."""
         try:
             return msgspec.json.decode(self.content.removeprefix(codecs.BOM_UTF8), type=kind)
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
@@ -128,7 +128,10 @@ def read(path: Path, names: Collection[str]) -> Iterator[File]:
 
 
 def read_evidence(path: Path) -> bytes:
-    """Return the evidence of the first sidecar in a bundle, or the whole file if it is not an archive."""
+    """Return the evidence of the first sidecar in a bundle.
+
+    If the file is not an archive, it is taken to be the evidence itself, and its whole content is returned.
+    """
     try:
         with path.open("rb") as file:
             if not _is_archive(file.peek(_MIB)):
@@ -198,7 +201,8 @@ def _read(file: io.BufferedReader, source: Path, names: Collection[str]) -> Iter
                 if path.name in names and entry.isfile():
                     yield File(path, archive.extractfile(entry).read(), float(entry.mtime))
             while number and (rest := archive.fileobj.read(_MIB)):
-                if rest.strip(b"\0"):  # tarfile ends without an error at a damaged header
+                # tarfile stops at a damaged header without an error, so any data after its end means damage.
+                if rest.strip(b"\0"):
                     raise tarfile.ReadError("data after the last file")
     except OverflowError as error:
         raise _error(source, f"expected {error}, got more") from error

@@ -72,7 +72,8 @@ def _on_this_host(section: _S, place: str) -> _S:
                 _warn(one_line(f"{place}{field.name}: the folder {folder} does not exist"))
                 changes[field.name] = None
     if changes.keys() & {"cert_file", "key_file"}:
-        changes |= {"cert_file": None, "key_file": None}  # one can't be checked without the other
+        # Skip both files, because a certificate and its key can only be checked together.
+        changes |= {"cert_file": None, "key_file": None}
     return replace(section, **changes)
 
 

@@ -24,7 +24,7 @@ from raft_exporter.demo.run import FAULT_AFTER, DemoSystem, FaultName, run_demo
 )
 @click.option(
     "--for",
-    "lasts",  # also accepts RAFT_EXPORTER_DEMO_LASTS
+    "lasts",  # because of this name, click also reads RAFT_EXPORTER_DEMO_LASTS
     envvar="RAFT_EXPORTER_DEMO_FOR",
     type=Duration(minimum=0),
     help="Stop after this time, such as 30s. Default: run until Ctrl-C.",

@@ -103,7 +103,7 @@ def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequ
     """Return the service of the sidecar's server on this host.
 
     A sidecar that has started beside a stopped server does not know its system. If the host has only one
-    known server, or only one that does not listen, that must be the one.
+    known server, or only one that does not listen, that server is taken to be the sidecar's.
     """
     if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
         found = known_services(system)

@@ -43,7 +43,8 @@ _NOT_READ: Final = {
 _SEPARATOR: Final = re.compile(r"[\s,]+(?=[^\s,]*[=:])")
 """Matches the separator between several values in the text of one flag: commas or white space.
 
-A path can contain spaces too. So they count only if another value follows, which has ``=`` or ``:``.
+A path can contain spaces too. So a separator counts only if the word after it has ``=`` or ``:``, which marks
+that word as a new value.
 """
 
 RunFlags: TypeAlias = Mapping[str, str | bool | tuple[str, ...] | None]
@@ -128,7 +129,10 @@ def with_flags(config: Config, flags: RunFlags) -> Config:
 
 
 def with_unit_files(config: Config, environment: Mapping[str, str]) -> Config:
-    """Give an instance of the template unit its own socket and database, unless they are configured."""
+    """Return the configuration with a socket and a database for this instance of the systemd template unit.
+
+    Paths that the configuration already has stay unchanged.
+    """
     unit = own_instance(environment)
     if unit and config.web.socket is None:
         config = _set(config, "web.socket", str(unit.socket))

@@ -41,13 +41,13 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         show_json(found)
     else:
         word = headline(found.status, found.checks, found.confirming)
-        # Scripts read this first line, and do not know the word "muted".
+        # Print "ok" in place of "muted", because scripts read this first line, and do not know that word.
         show(OK if word == MUTED else word)
         is_terminal = sys.stdout.isatty()
         # A script can also compare the whole output with "ok", so a healthy cluster prints nothing else.
         is_bare = found.effect == Effect.HEALTHY and not is_terminal
-        # In a terminal, the effect would look like a second verdict. Each problem's text begins with its
-        # effect anyway.
+        # Print the line with the effect only into a pipe. In a terminal, it would look like a second verdict,
+        # and each problem's text begins with its effect anyway.
         if not is_bare and not is_terminal:
             Terminal().show(EffectLine(found))
         Terminal().show(
@@ -58,7 +58,7 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
 
 
 def _settled(client: SidecarClient) -> HealthView:
-    """Return the health. If it is unknown, wait out the first seconds of the sidecar."""
+    """Return the health. While it is unknown and the sidecar has only just started, keep asking."""
     found = client.health()
     deadline = time.monotonic() + (client.first_seconds_left() if found.status == UNKNOWN else 0.0)
     while found.status == UNKNOWN and time.monotonic() < deadline:

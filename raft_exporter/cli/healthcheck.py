@@ -104,7 +104,8 @@ def _check_status(connection: http.client.HTTPConnection, path: str) -> str | No
 def _tls_context(host: str) -> ssl.SSLContext:
     if not _is_loopback(host):
         return ssl.create_default_context()
-    # The certificate is for the name that other hosts use, and nothing can intercept a loopback connection.
+    # Do not verify the certificate on loopback. The certificate is for the name that other hosts use, and
+    # nothing can intercept a loopback connection.
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE

@@ -22,7 +22,7 @@ _LAST: Final = 1 << 16
 
 
 class HostSidecar(NamedTuple):
-    """The sidecar of a unit. ``port`` is None if this user can't find it out."""
+    """The sidecar that one systemd unit runs. ``port`` is None if this user can't find out the port."""
 
     unit: Unit
     url: str
@@ -54,16 +54,19 @@ def host_sidecars() -> list[HostSidecar]:
 
 
 def _at_usual_ports(sidecars: Sequence[HostSidecar]) -> list[HostSidecar]:
-    """Return the sidecars with URLs on loopback, found by asking the usual ports for their systems.
+    """Return the sidecars, each with the loopback URL at which it answers.
 
-    This is for a user who may open neither the sidecars' configurations nor their sockets.
+    This is for a user who may open neither the sidecars' configurations nor their sockets. The function sends
+    a request to the first few ``USUAL_PORTS``. Each answer names the system that the sidecar monitors, and
+    that name shows which unit has the port.
     """
     ports = {}
     for port in USUAL_PORTS[: len(sidecars)]:
         with suppress(ClientError):
             ports[SidecarClient(_local_url(port)).cluster().node.system] = port
     instances = {each.unit.instance for each in sidecars}
-    ports[""] = next((port for system, port in ports.items() if system not in instances), 0)  # the plain unit
+    # The plain unit has no instance name. It gets the port whose system belongs to no instance.
+    ports[""] = next((port for system, port in ports.items() if system not in instances), 0)
     return [
         HostSidecar(each.unit, _local_url(port), port) if (port := ports.get(each.unit.instance, 0)) else each
         for each in sidecars

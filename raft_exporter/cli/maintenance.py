@@ -103,7 +103,8 @@ def start(
     def agreeing() -> ServersBySystem:
         """Return the servers of other systems on the same host, which must allow the restart too.
 
-        They get no maintenance, because they may not restart, and it would then not end by itself.
+        These servers get no maintenance. The operator may leave them running, and a maintenance ends by
+        itself only after a restart.
         """
         servers = restarts_of(sidecars, [member])[member]
         return {system: each for system, each in servers.items() if system and system not in clients}
@@ -149,7 +150,7 @@ def end(sidecars: SidecarChoice, member: str, reason: str | None, author: str, *
     for system, client in clients.items():
         try:
             _end(client, system, member, reason, author)
-        except ClientError as error:  # the other maintenances must still end
+        except ClientError as error:  # raise it later, so that the other maintenances still end
             failures.append(error)
     if failures:
         raise failures[0]
@@ -185,7 +186,8 @@ def _queue(
     peer = client.restart_advice(member).id
     previous = _override_of(client, peer)
     if previous is not None and previous.expires_in_seconds >= seconds:
-        return _Turn(client, peer, previous, is_own=False)  # it mutes the alerts, and reserves the restart
+        # The existing override also mutes the alerts and reserves the restart, so it is enough.
+        return _Turn(client, peer, previous, is_own=False)
     _interrupt_on_signals()
     began, own = time.monotonic(), None
 
@@ -224,7 +226,7 @@ def _wait_for_turns(
 
     *_, last = turns.values()
     began = time.monotonic()
-    with suppress(ClientError):  # the wait below reports it
+    with suppress(ClientError):  # ``wait_until_safe`` reports an error that persists
         while time.monotonic() - began < _RESERVED_WITHIN and _is_pending(
             last.client.restart_advice(last.peer)
         ):

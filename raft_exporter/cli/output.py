@@ -36,7 +36,11 @@ def show(*lines: str, err: bool = False) -> None:
 
 
 def show_wrapped(head: str, text: str, *, err: bool = False) -> None:
-    """Print a text after its head. A terminal gets indented lines of its width, a pipe gets one line."""
+    """Print the prefix ``head``, and then ``text``.
+
+    In a terminal, the text is wrapped, and indented by the width of the prefix. In a pipe, it stays on one
+    line.
+    """
     stream = sys.stderr if err else sys.stdout
     line = plain(head + text, stream.encoding)
     if stream.isatty():

@@ -84,7 +84,8 @@ def set_override(
     show(f"{client.name_of(override.peer)} is {state} until {until} by {override.author}: {override.reason}")
     if not answer.stored:
         _warn_not_stored(answer.store_error)
-    with suppress(ClientError):  # the override is set, even if the other sidecars are not known
+    # The override is already set, so the command does not fail if it can't find the other sidecars.
+    with suppress(ClientError):
         show(describe_sharing(client, override)[1])
 
 
@@ -122,7 +123,7 @@ def describe_sharing(
 
 
 def _wrong_clocks(client: SidecarClient, names: list[str]) -> str:
-    """Return a text about those of the members ``names`` whose clocks differ from the sidecar's, or ""."""
+    """Return a text that says which of these members' clocks differ from the sidecar's. Empty if none."""
     wanted, found = {f"clock of {name}" for name in names}, []
     with suppress(ClientError):
         found = [f"the {each.name} is {each.text}" for each in client.checkup().checks if each.name in wanted]

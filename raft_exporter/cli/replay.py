@@ -143,7 +143,7 @@ class Replay:
                 self.changes.append(VerdictChange(at + self._offset, wall, peer, None, member.detected, age))
         for each in state.detect(at):
             if each.before is None and each.after is not None and each.after.restored:
-                continue  # added above
+                continue  # the loop above has added the change of a restored member
             known = state.members.get(each.peer)
             age = None if known is None else known.contact_age(at)
             self.changes.append(
@@ -161,7 +161,7 @@ def replay(records: Iterable[Record], settings: Settings = AS_RECORDED) -> Repla
 
 @dataclass(slots=True)
 class Summary:
-    """The detected states of one member; times in seconds."""
+    """Sums up the state changes of one member in a replay. Times are in seconds."""
 
     flips: int = 0
     """The number of state changes, without those from or to ``unknown``."""

@@ -77,7 +77,8 @@ def _load(file: Path) -> _Bundle:
                 continue
             sidecar = found.setdefault(each.path.parent, _Sidecar(each.path.parent.name or "this-node"))
             if each.path.name == EVENTS:
-                # The evidence is most of the size, and the report does not show it.
+                # Drop the evidence of each event: it takes most of the memory, and the report does not show
+                # it.
                 entries = each.decoded(Events, file).entries
                 sidecar.events = tuple(replace(event, evidence={}) for event in entries)
                 changed_at = max(changed_at, each.changed_at)

@@ -68,7 +68,8 @@ def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Serv
     """Return, for each of the ``names``, the servers that its restart stops.
 
     ClientError if a sidecar of this host does not know its members, because the restart could affect any of
-    them. Call this function again for each attempt, so that a sidecar counts as soon as it has started.
+    those members. Call this function again for each attempt, so that a sidecar counts as soon as it has
+    started.
     """
     if not sidecars.candidates or THIS_NODE in names:
         clients = sidecars.all().items()

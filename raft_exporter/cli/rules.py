@@ -110,7 +110,7 @@ def rules(
     if (site, target, format_) != (Site(), "prometheus", "prometheus"):
         texts = {name: _dumped(adapted_rules(text, site, target)) for name, text in texts.items()}
     if alerts_only:
-        # Prometheus may still load the files of an earlier call.
+        # Empty the other rule files that an earlier call has written, because Prometheus may still load them.
         emptied = {name: "groups: []\n" for name in texts if to is not None and (to / name).exists()}
         texts = (emptied if format_ == "prometheus" else {}) | {ALERT_FILE: texts[ALERT_FILE]}
     if format_ == "kubernetes":
@@ -123,7 +123,7 @@ def rules(
 
 
 def _check_alert_labels(site: Site) -> None:
-    """Refuse a label that the rules remove."""
+    """Refuse an ``--alert-label`` whose name the rules use themselves, and remove from their alerts."""
     for name, _, _ in (each.partition("=") for each in site.alert_label):
         if name in OF_VERDICT:
             raise click.BadParameter(

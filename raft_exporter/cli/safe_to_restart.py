@@ -96,7 +96,7 @@ def described(advice: Mapping[str, RestartAdvice]) -> Iterator[Paragraph]:
 
 
 def named(advice: RestartAdvice, system: str) -> str:
-    """Return the name of the member, with its system if the command asks several."""
+    """Return the name of the member. If the command asks several systems, the system follows in brackets."""
     return f"{advice.name} ({system})" if system else advice.name
 
 

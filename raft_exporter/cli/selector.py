@@ -47,7 +47,8 @@ def _check_pattern(pattern: str) -> None:
         why = "Prometheus does not support lookarounds or backreferences"
         raise ConfigError([f"expected a regular expression, got {shown(pattern)}: {why}"])
     try:
-        with warnings.catch_warnings(action="ignore"):  # Python warns about [[:alpha:]]
+        # Python warns about [[:alpha:]], which is valid in Prometheus.
+        with warnings.catch_warnings(action="ignore"):
             re.compile(common)
     except re.error as error:
         raise ConfigError([f"expected a regular expression, got {shown(pattern)}: {error}"]) from error

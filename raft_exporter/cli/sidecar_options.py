@@ -96,8 +96,8 @@ class SidecarChoice:
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
         """Return the sidecars to ask, by the name of their system. A single sidecar has an empty name.
 
-        Normally, a host counts as having several only if one is an instance of the template unit. With
-        ``with_copies``, copies of the plain unit count too.
+        Normally, a host counts as having several sidecars only if one of them is an instance of the template
+        unit. With ``with_copies``, copies of the plain unit count too.
         """
         if with_copies and len(self._all) > 1:
             return self._by_system()
@@ -140,14 +140,14 @@ class SidecarChoice:
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:
-    with suppress(ClientError):  # the next request reports it
+    with suppress(ClientError):  # the next request to this sidecar reports the error
         view = client.cluster()
         return view.members if view.quorum.voters else ()
     return ()
 
 
 def _system_of(client: SidecarClient) -> str | None:
-    with suppress(ClientError):  # the next request reports it
+    with suppress(ClientError):  # the next request to this sidecar reports the error
         return client.cluster().node.system
     return None
 
@@ -200,7 +200,7 @@ def _base_url(_: click.Context, __: click.Parameter, text: str | None) -> str | 
     if text is None or text.startswith("unix:/"):
         return text
     if "@" in text:
-        # Other users of this host can read the command line.
+        # Refuse a password in the URL, because other users of this host can read the command line.
         raise click.BadParameter(f"expected a URL without credentials: set {USER} and {PASSWORD} instead")
     if not text.startswith(("http://", "https://")):
         raise click.BadParameter(f"expected a URL such as {LOCAL_URL} or unix:/path, got {text!r}")

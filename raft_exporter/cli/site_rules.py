@@ -100,9 +100,12 @@ def _adapt_to_site(rule: dict[str, Any], site: Site) -> None:
 def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
     """Give the alerts of a rule the label ``name`` with ``value``, unless the target already has that label.
 
-    The label is one that distinguishes alerts, such as ``cluster``. If a target has the very same value, its
-    alert gets the extra label ``raft_target_NAME``. So two alerts never become equal, and a rule that reads
-    its own alert can restore the target's labels.
+    The label is one that distinguishes alerts, such as ``cluster``. A target without the label, and a target
+    whose label has exactly ``value``, would then get alerts with the same labels. To keep the two apart, the
+    alert of the second target gets the extra label ``raft_target_NAME``.
+
+    Some rules read ``ALERTS``, and match it with the series of the targets. Their expressions remove the
+    default value from ``ALERTS`` again, unless the extra label shows that the value came from the target.
     """
     mark, text = f"raft_target_{name}", _quoted(value)
     rule["labels"][name] = f"{{{{or $labels.{name} {text}}}}}"

@@ -119,7 +119,7 @@ class Watcher:
         return True
 
     def screen(self, height: int | None) -> RenderableType:
-        """Return the last answer, cut to ``height`` lines, and whether it is stale."""
+        """Return the screen with the last answer, cut to ``height`` lines. A stale answer is marked."""
         if self._view is None:
             return self.error()
         return Screen(self._view, self._watched, height, details=self._details)

@@ -131,7 +131,8 @@ def _follow_to_alertmanager(journey: _Journey, monitoring: Prometheus, managers:
     see = f"See {monitoring.url}/status and its log"
     if not journey.within_patience(managers.have_it):
         raise _stuck(f"Alertmanager does not receive it. {see}")
-    # The alert of a sidecar replaces that of Prometheus, until Prometheus repeats it.
+    # If a sidecar sends the alert directly, its copy replaces the copy from Prometheus in Alertmanager. So
+    # wait long enough for Prometheus to send the alert again.
     if not journey.within_patience(managers.have_it_from_prometheus, longer=_RESEND_DELAY):
         raise _stuck(f"Alertmanager receives it from the sidecar, but not from Prometheus. {see}")
     journey.reached(f"Alertmanager has it ({managers.urls})")

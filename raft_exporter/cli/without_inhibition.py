@@ -31,8 +31,9 @@ _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
 def _needs_prometheus(row: Cover, hidden: str) -> bool:
     """Return whether the rule of the alert ``hidden`` needs an ``unless`` for this row of the table.
 
-    It does if a sidecar can't decide the row. It also does for RaftTwoClusters: the sidecars' pages normally
-    do not suppress each other, but beside two clusters, the advice of the other alerts can destroy data.
+    The rule needs one if no sidecar can decide the row. It also needs one if RaftTwoClusters inhibits the
+    alert in the whole cluster. The sidecars' pages normally do not suppress each other, but while there are
+    two clusters, the advice of the other alerts can destroy data.
     """
     is_dangerous = row.alert == "RaftTwoClusters" and row.reach is Reach.CLUSTER
     return is_dangerous or bool(row.target_matcher) or not {row.alert, hidden} <= _KNOWN_TO_SIDECARS
@@ -48,13 +49,15 @@ def _source(row: Cover) -> str:
     if row.alert in _SUSPICIONS or row.alert not in CHECK_OF_ALERT:
         return f'ALERTS{{alertname="{row.alert}", alertstate="firing"{matcher and f", {matcher}"}}}'
     check = f'raft_check="{CHECK_OF_ALERT[row.alert]}"'
-    if matcher:  # the last sample of a dead sidecar must not hide a new page
+    # Read only present samples here, because the last sample of a dead sidecar must not hide a new page.
+    if matcher:
         return f"raft_cluster_alert{{{check}, raft_{matcher}}} >= 2"
     return f"last_over_time(raft_cluster_alert{{{check}}}[{PAGE_RANGE}s]) >= 2"
 
 
 def _unless(row: Cover) -> str:
-    # The result of ``group by`` lacks the label, so it matches only the alerts that lack the label too.
+    # A ``target_matcher`` selects the alerts in which one label is empty. The result of ``group by`` lacks
+    # that label, so ``unless`` removes only those alerts.
     if row.target_matcher:
         label = row.target_matcher.removesuffix(' = ""')
         return (

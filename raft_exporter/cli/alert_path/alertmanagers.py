@@ -175,7 +175,8 @@ class Alertmanagers:
     def why_not_accepted(self) -> str | None:
         """Return why the test alert's notification is not known to be delivered. None if it is.
 
-        It counts as delivered if each integration of its receivers has sent a request, and none has failed.
+        The notification counts as delivered if each integration of its receivers has sent a request, and none
+        has failed.
         """
         for peer, alert in self._copies():
             if alert.status.state == "suppressed":

@@ -53,7 +53,7 @@ def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str
 
 def ticket_receivers(routing: Routing, rules: LoadedRules, test: AlertLabels) -> set[str]:
     """Return the receivers that would send tickets."""
-    with suppress(UnreadableMatcherError):  # misfits reports it
+    with suppress(UnreadableMatcherError):  # ``misfits`` warns about an unreadable matcher
         return {
             route.receiver for each in _tickets(_examples(rules, test)) for route in routing.routes_of(each)
         }

@@ -93,7 +93,8 @@ class Prometheus(HttpServer):
         urls = [re.sub(r"/api/v\d+/alerts$", "", each.url) for each in active]
         if _LOOPBACK.match(self.url):
             return urls
-        host = urlsplit(self.url).hostname or ""  # a loopback address means the host of Prometheus
+        # A loopback address in these URLs means the host of Prometheus, so replace it with that host.
+        host = urlsplit(self.url).hostname or ""
         host = f"[{host}]" if ":" in host else host
         return [_LOOPBACK.sub(lambda url: url[1] + host, each) for each in urls]
 

@@ -16,8 +16,8 @@ class Target(NamedTuple):
     """A sidecar as a target in Prometheus.
 
     ``cluster`` has its values for the labels by which the rules distinguish clusters. ``node`` is the id of
-    its node, or empty. ``raised`` is whether it exports the test alert. Only that identifies the tested
-    sidecar for certain, because different clusters can use the same ids.
+    its node, or empty. ``raised`` is whether it exports the test alert. Only the test alert identifies the
+    tested sidecar for certain, because different clusters can use the same ids.
     """
 
     job: str
@@ -30,7 +30,7 @@ class Target(NamedTuple):
 
 
 class ScrapeFinding(NamedTuple):
-    """A mistake in the scrape configuration (``is_mistake``), or a reason why it can't be confirmed."""
+    """A mistake in the scrape configuration (``is_mistake``), or else a doubt whether it is correct."""
 
     text: str
     is_mistake: bool = False
@@ -39,7 +39,11 @@ class ScrapeFinding(NamedTuple):
 
 
 def own_clusters(view: ClusterView, targets: Sequence[Target]) -> list[dict[str, str]]:
-    """Return the cluster labels of the tested sidecar. There are several sets if it is scraped repeatedly."""
+    """Return the cluster labels of the tested sidecar.
+
+    There are several sets of labels if Prometheus scrapes the sidecar as several targets with different
+    labels.
+    """
     own = (each.cluster for each in targets if each.raised and each.node == (view.node.id or ""))
     return list({written(each): each for each in own}.values())
 
@@ -92,8 +96,8 @@ def _of_member(
     # of the tested node.
     twins = [each.cluster for each in targets if each.node == view.node.id]
     elsewhere = [each for each in found if each.cluster not in twins]
-    # Several jobs can scrape the same sidecar. If that is the tested one, each of its targets must show the
-    # test alert.
+    # Several targets can be one sidecar that several jobs scrape. For the tested sidecar, that is certain
+    # only if each of those targets shows the test alert.
     is_one = len({each.instance for each in here}) == 1 and len({each.job for each in here}) == len(here)
     is_late = member.id == view.node.id and not all(each.raised for each in here)
     if len(here) > 1 and (not is_one or is_late):

@@ -8,7 +8,10 @@ from typing import Final
 from raft_exporter.cli.alert_path.routing import AlertLabels, InhibitRule, Routing
 
 _OURS: Final = {"alertname", "check", "cluster", "peer"}
-"""The labels that relate two alerts. An inhibit rule with one of them in ``equal`` is not too broad."""
+"""The labels whose equal values show that two alerts belong together.
+
+An inhibit rule with one of them in ``equal`` does not let an unrelated alert hide a ticket.
+"""
 
 
 def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[str]:

@@ -9,9 +9,9 @@ from typing import Final
 CRASH: Final = re.compile("^(panic|fatal error|SIG[A-Z]+):")
 """Matches the first line of a crash, which has the reason."""
 CRASH_WORDS: Final = (b"panic:", b"fatal error:", b"SIG")
-"""The words of which each line that matches ``CRASH`` contains one.
+"""Each line that matches ``CRASH`` contains one of these words.
 
-Searching a log for them is much faster than matching each line.
+Searching a log for these words is much faster than matching each line.
 """
 
 _OF_STACK: Final = re.compile(
@@ -27,7 +27,7 @@ _OF_GO: Final = re.compile(
 
 
 def is_stack(text: str) -> bool:
-    """Return whether a line belongs to the stacks or the registers."""
+    """Return whether a line is a part of the stack traces or CPU registers that Go prints in a crash."""
     return bool(_OF_STACK.match(text.lstrip()))
 
 

@@ -83,7 +83,8 @@ class HostChanges:
         """Yield the server's program, configuration and unit files that have changed.
 
         A restart applies all changes since the previous start, however long ago that was. So after a recent
-        restart, the search goes back to that previous start, or by one more day if that is unknown.
+        restart, the search goes back to that previous start, or by one more day if the previous start is
+        unknown.
         """
         starts = [each.at for each in changes if each.text.startswith(STARTED) or each.is_fault]
         since = self._since
@@ -92,7 +93,8 @@ class HostChanges:
         for path in dict.fromkeys(self._paths()):
             try:
                 for file in sorted(islice(path.iterdir(), _MAX_FILES)) if path.is_dir() else [path]:
-                    # A package keeps the mtime of its build. The ctime also covers owner and mode.
+                    # Use the ctime, because a file from a package keeps the mtime of its build. The ctime
+                    # also changes with the owner and the mode.
                     if file.is_file() and (at := file.stat().st_ctime) >= since:
                         yield Change(at, f"{file} changed")
             except OSError:

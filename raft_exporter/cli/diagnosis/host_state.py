@@ -1,4 +1,4 @@
-"""What is unusual about this host at the moment, from /proc: its data disk, and the pressure on it."""
+"""Reads from /proc what is unusual about this host: a faulty data disk, or a lack of I/O, memory or CPU."""
 
 from __future__ import annotations
 

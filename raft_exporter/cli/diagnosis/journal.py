@@ -55,7 +55,8 @@ def query(*options: str, timeout: float | None = None) -> ProgramOutput:
 def entries(output: ProgramOutput) -> Iterator[JournalEntry]:
     """Yield the entries of a query."""
     for line in output:
-        with suppress(msgspec.DecodeError):  # a hint of journalctl, or an entry with several messages
+        # Skip a line that does not decode: a hint that journalctl prints, or an entry with several messages.
+        with suppress(msgspec.DecodeError):
             yield _DECODER.decode(line)
 
 

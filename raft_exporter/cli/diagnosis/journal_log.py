@@ -48,7 +48,7 @@ def journal_log(selection: Sequence[str], since: float) -> ServerLog:
 
 
 class _Journal:
-    """The entries that a server wrote. All queries share one timeout."""
+    """Queries the journal for the entries that one server wrote. All queries share one timeout."""
 
     def __init__(self, selection: Sequence[str]) -> None:
         self._selection, self._deadline = selection, time.monotonic() + TIMEOUT

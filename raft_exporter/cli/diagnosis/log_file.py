@@ -55,7 +55,10 @@ def _of_server(lines: Sequence[Line]) -> list[Line]:
 
 
 class _Reader:
-    """Yields a log in pieces of UTF-8, until its end or the timeout. Of a file, it skips the older part."""
+    """Yields a log in pieces of UTF-8, until its end or the timeout.
+
+    If the log is a file, and not a pipe, the reader skips its older part.
+    """
 
     def __init__(self, file: BinaryIO) -> None:
         self._file, self._deadline = file, time.monotonic() + TIMEOUT
@@ -132,7 +135,7 @@ class _KeptText:
         return _decoded([*around[bool(self._crash_begins) : -1], *last])
 
     def _find_crash(self, word: bytes, start: int) -> int:
-        """Return where the last line with a crash and this word begins, or -1."""
+        """Return the position of the last crash line that contains ``word``, or -1 if there is none."""
         text, end = self._end, len(self._end)
         while (found := text.rfind(word, start, end)) >= 0:
             limit = max(found - _LONGEST_CRASH_LINE, 0)

@@ -25,13 +25,14 @@ _SENDER: Final = r" [\w.-]+ (?P<program>[\w./@()-]+)(?:\[(?P<pid>\d+)\])"
 _CONTAINER: Final = re.compile(r"\[pod/\S+\] ?|[\w.-]+ +\|(?: |$)")
 """Matches the prefix of ``kubectl logs --prefix`` or ``docker compose logs``. A time can follow it."""
 _PREFIXES: Final = (
-    # journalctl, and syslog
+    # The prefix of journalctl and of syslog.
     re.compile(rf"(?P<time>[^\W\d]{{3,5}}\.? +\d\d? \d\d:\d\d:\d\d)(?:\.\d+)?{_SENDER}?: ?"),
-    # journalctl --output=short-iso, and rsyslog
+    # The prefix of journalctl --output=short-iso and of rsyslog.
     re.compile(rf"(?P<time>{_ISO}\S*){_SENDER}: ?"),
-    # the files of the kubelet
+    # The prefix in the kubelet's log files.
     re.compile(rf"(?P<time>{_ISO}\S*) std(?:out|err) [FP](?: |$)"),
-    # --timestamps of kubectl and Docker. The servers' own times have fewer digits.
+    # The time that kubectl and Docker add with --timestamps. A server's own time has fewer decimal places,
+    # and so does not match.
     re.compile(rf"(?P<time>{_ISO}\.\d{{7,9}}\S+)(?: |$)"),
 )
 _OF_JOURNALCTL: Final = re.compile(r"-- (Boot|Reboot|No entries|Logs begin|Journal begins)\b.*--\s*$")
@@ -89,7 +90,7 @@ def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
 def journal_text(message: Any) -> str:
     """Return a message of the journal as a string. With control characters, the journal gives it as bytes."""
     if isinstance(message, list):
-        with suppress(TypeError, ValueError):  # an entry with several messages
+        with suppress(TypeError, ValueError):  # the list has several messages, and not bytes
             return bytes(message).decode(errors="replace")
     return message if isinstance(message, str) else ""
 

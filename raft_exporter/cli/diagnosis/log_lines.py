@@ -18,7 +18,7 @@ _LAST: Final = 10
 _OF_PREVIOUS_PROCESS: Final = 3
 _FREQUENT: Final = 5
 _RECENT: Final = 300.0
-"""Seconds before the last line in which errors are counted."""
+"""Errors are counted only if they are at most this many seconds older than the last line of the log."""
 _FIRST_STACKS: Final = 200
 """How many lines after a crash are searched for the function that crashed."""
 
@@ -48,7 +48,8 @@ class Crash(NamedTuple):
     is_exact: bool
     """Whether the crash line has its own time.
 
-    Go prints none. So unless the log adds one, ``line`` has the time of the line before it.
+    Go prints no time with a crash. So unless the log adds a time, ``line`` has the time of the line before
+    it.
     """
     until: float
     """The latest Unix time at which the crash can have happened. Infinite if the log does not show that."""
@@ -66,7 +67,7 @@ class Excerpt(NamedTuple):
     last: Sequence[Line] = ()
     before_restart: Sequence[Line] = ()
     frequent: Sequence[tuple[Line, int]] = ()
-    """The recent errors and warnings that the other parts lack, each with its count."""
+    """The recent errors and warnings that no other field of the excerpt has, each with its count."""
     of_sidecar: Sequence[tuple[Line, int]] = ()
     """The last recent line that a sidecar's request has probably caused, with the count of all such lines."""
     written_at: float = 0.0

@@ -50,7 +50,7 @@ class _LogText:
         self._text, self._is_short = text, is_short
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Render with the width of the console. Without one, such as in a pipe, the text stays one line."""
+        """Render with the width of the console. In a pipe, the text stays one line."""
         text, width = plain(self._text, options.encoding), max(options.max_width - 4, _NARROWEST)
         rows = [text] if options.no_wrap else textwrap.wrap(text, width, break_on_hyphens=False)
         if self._is_short and len(rows) > _ROWS_OF_LINE:
@@ -74,9 +74,11 @@ def log_section(
     head += ["It ends over a minute before the problem began."] * is_old
     if fits is None:
         return [*head, *_under_titles(entries, is_short=False)]
-    if not has_problem:  # to pick out the errors of a healthy server would suggest a fault
+    # Show only the last lines, because a selection of a healthy server's errors would suggest a fault.
+    if not has_problem:
         entries = [each._replace(rank=_OTHER) for each in entries if each.title == _LAST] or entries
-    # The log ends before the problem began, so its errors would wrongly look like the cause.
+    # The log ends before the problem began, so its errors would wrongly look like the cause. Show only a
+    # crash and the final lines.
     elif is_old:
         entries = [each for each in entries if each.rank <= _FINAL] or entries
     ranked = sorted(range(len(entries)), key=lambda number: (entries[number].rank, -number))

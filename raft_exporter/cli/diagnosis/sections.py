@@ -46,7 +46,8 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         [] if is_brief and has_problem else [each for each in past if (each.check, each.peer) not in present]
     )
     for event in recent[:_PAST_PROBLEMS]:
-        # A sidecar also drops a problem when it loses sight of the cluster, or when another one hides it.
+        # Say "ended" only if that is certain. A sidecar also drops a problem when it loses sight of the
+        # cluster, or when another problem hides the first one.
         word = "last seen" if event.replaced_by or own.unknown or has_problem else "ended"
         yield Paragraph(f"{word} {duration(max(now - event.at, 0))} ago: {event.text}")
     peers = {peer for _, peer in present} or {each.peer for each in past}

@@ -76,7 +76,8 @@ def find_service(command: str, unit: str | None) -> HostService:
         return HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))
     if not command:
         return HostService("")
-    # The sidecar takes OpenBao for Vault until it has seen that server unsealed.
+    # If the sidecar names Vault, look for OpenBao too. The sidecar mistakes OpenBao for Vault until it has
+    # seen the server unsealed.
     commands = (
         [command, profile_of("openbao").command] if command == profile_of("vault").command else [command]
     )
@@ -101,7 +102,9 @@ def _service(command: str, known: Sequence[Mapping[str, str]]) -> HostService:
     starts = re.compile(rf"(^|[/ '\"]){re.escape(command)}\b")
     units = [unit for unit in known if starts.search(_command_of(unit))]
     running = [*_processes(command.split())]
-    if len(running) > 1:  # such as a client agent beside the server
+    # Several processes can match, such as a client agent beside the server. Keep only the main process of a
+    # unit.
+    if len(running) > 1:
         running = [each for each in running if any(unit.get("MainPID") == each.folder.name for unit in units)]
     return HostService(command.split(maxsplit=1)[0], units, running[0] if len(running) == 1 else None)
 
@@ -118,7 +121,7 @@ def _command_of(unit: Mapping[str, str]) -> str:
 
 def _processes(command: Sequence[str]) -> Iterator[ServerProcess]:
     for folder in _PROC.glob("[0-9]*"):
-        with suppress(OSError):  # it has ended
+        with suppress(OSError):  # the process has ended
             program, *rest = _arguments(folder)
             is_server = [Path(program).name, *rest][: len(command)] == command
             if is_server and _shares_network(folder) and (process := _process(folder)):

@@ -1,4 +1,8 @@
-"""Asks Consul or Nomad for its members: from the autopilot, or without a leader from one server's list."""
+"""Asks Consul or Nomad for its members.
+
+The members come from the autopilot. If the cluster has no leader, they come from one server's Raft
+configuration.
+"""
 
 from __future__ import annotations
 

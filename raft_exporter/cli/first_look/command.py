@@ -86,7 +86,8 @@ def _next_step(members: Sequence[ListedServer]) -> list[str]:
 
 def _url(text: str) -> str:
     consul = SERVER_SYSTEMS["consul"].variables[0]
-    if text == os.environ.get(consul.address):  # it may lack the scheme
+    # Consul's address variable may lack the scheme, so use the complete URL that is made from it.
+    if text == os.environ.get(consul.address):
         text = consul.url or text
     if text.startswith(("http://", "https://")):
         try:

@@ -84,7 +84,8 @@ async def look_at(url: str, flags: TlsConfig) -> Look:
         if account.fault and system.name in _AGENTS:
             members = await agent_account.configured_members(with_token.patient(_MEMBERS_TIMEOUT), region)
             account = account._replace(members=members)
-    # A server with another storage can still list members, if it uses Raft as its ``ha_storage``.
+    # Refuse a storage other than Raft only if no members were found. Such a server still has members if it
+    # uses Raft as its ``ha_storage``.
     if storage != "raft" and not account.members:
         raise ClientError(
             f"{url}: this {system.title} uses the storage {storage!r}, not Raft. Try raft-exporter demo"

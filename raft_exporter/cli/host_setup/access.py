@@ -33,13 +33,15 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         raise other
     if not joined and _needs_new_token(plan, options):
         plan.administrator = shell.administrator(system, plan.identity)
-        # The administrator's token may be allowed to create tokens, but not to read the members.
+        # Ignore an error here, because the administrator's token may be allowed to create tokens, but not to
+        # read the members.
         with suppress(SetupError):
             plan.members = system.members(plan.administrator.api)
     else:
         plan.members = _members(plan, options)
         plan.warnings += _about_token(plan)
-    # A cluster that was restored from a snapshot has the id and the tokens of the original.
+    # Compare the members too. A cluster that was restored from a snapshot has the id and the tokens of the
+    # original, so the id alone does not prove that this is the cluster of the join file.
     if joined and not plan.members.keys() & joined.members:
         raise other
     if certificate := plan.files.wanted.get(CERT):

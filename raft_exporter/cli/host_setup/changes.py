@@ -204,7 +204,8 @@ def _join_file(plans: Sequence[SidecarPlan], path: Path) -> Iterator[SetupChange
     def text() -> str:
         return join_text({plan.system.name: plan.shared() for plan in plans})
 
-    # If the other hosts can't join, this raises an error before anything has changed.
+    # Build the text now. If the other hosts could not join with it, the error then comes before anything has
+    # changed.
     wanted = text()
     is_current = os.path.lexists(path) and _existing_join_text(path) == wanted
     if not is_current or any(plan.administrator for plan in plans):

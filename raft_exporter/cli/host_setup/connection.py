@@ -51,7 +51,8 @@ class ServerConnection(NamedTuple):
         sock = socket.create_connection((url.hostname, url.port or (443 if is_tls else 80)), _TIMEOUT)
         if not is_tls:
             return sock
-        with sock:  # the TLS socket takes over its file
+        # Closing the plain socket is safe, because the TLS socket takes over its file descriptor.
+        with sock:
             context = self.context or ssl.create_default_context()
             return context.wrap_socket(sock, server_hostname=self.server_name or url.hostname)
 

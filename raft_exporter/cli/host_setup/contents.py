@@ -29,7 +29,7 @@ _RANDOM: Final = "setup"
 
 @dataclass
 class SidecarFiles:
-    """The secrets and TLS files of one sidecar: where they are, what they contain, and what they should.
+    """The secrets and TLS files of one sidecar: their paths, and their present and wanted contents.
 
     The keys of each mapping are names from ``FILE_NAMES``.
     """
@@ -85,7 +85,8 @@ def choose(paths: Mapping[str, Path], given: Mapping[str, Content], replace: Col
     names = {name for kind in replace for name in KINDS[kind]}
     existing = _read(paths, may_be_broken=names)
     if not {CERT, KEY} <= existing.keys() and {CERT, KEY} <= given.keys():
-        names |= {CERT, KEY}  # one is useless without the other
+        # Replace both files, because a certificate and its key only work together.
+        names |= {CERT, KEY}
     wanted = {
         **{name: Content(f"{secrets.token_hex(32)}\n", _RANDOM) for name in OWN_SECRETS},
         **existing,

@@ -155,7 +155,8 @@ def _replacing(path: Path, group: int | None) -> Iterator[Path]:
             os.chown(path.parent, -1, group)
             path.parent.chmod(0o750)
         prefix = f".setup-{path.name}-"
-        for left_over in path.parent.glob(f"{glob.escape(prefix)}*"):  # from a run that was killed
+        # Remove the temporary folders that a killed run of ``setup`` has left behind.
+        for left_over in path.parent.glob(f"{glob.escape(prefix)}*"):
             shutil.rmtree(left_over, ignore_errors=True)
         with tempfile.TemporaryDirectory(prefix=prefix, dir=path.parent) as folder:
             yield Path(folder, path.name)

@@ -33,7 +33,10 @@ class SharedSettings:
     """The restart time in seconds. Versions before 0.7.0 write neither this nor ``expected_voters``."""
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
     write_probe: bool | UnsetType = UNSET
-    """True if the sidecar has the write probe, and otherwise not written. Versions before 0.8.0 ignore it."""
+    """True if the sidecar has the write probe. Otherwise, the file omits this field.
+
+    Versions before 0.8.0 ignore the field.
+    """
 
 
 class _JoinFile(Struct):

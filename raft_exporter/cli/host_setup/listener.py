@@ -1,4 +1,7 @@
-"""Finds the listener with the API of a local server, and what a sidecar needs for it. It sends no token."""
+"""Finds the address at which a local server serves its API, and the TLS files that a sidecar needs.
+
+The requests of this module carry no token.
+"""
 
 from __future__ import annotations
 
@@ -37,7 +40,10 @@ class Listener(NamedTuple):
 
 
 def find_listener(server: LocalServer, files: Mapping[str, Content]) -> Listener:
-    """Return the first listener that answers. SetupError with the fault of the most likely one."""
+    """Return the first of the server's listeners that answers as its API.
+
+    If none answers, raise the SetupError of the listener that most likely is the API.
+    """
     system = server.system
 
     def order(address: tuple[str, int]) -> tuple[bool, bool, bool]:
@@ -157,7 +163,8 @@ def _certificate_at(url: str, files: Mapping[str, Content]) -> bytes | None:
         reason = str(getattr(error, "reason", ""))
         if reason in _NO_TLS:
             return None
-        if "ALERT" in reason:  # before TLS 1.3, the handshake itself fails
+        # Before TLS 1.3, a missing or rejected client certificate makes the handshake itself fail.
+        if "ALERT" in reason:
             raise _needs_certificate(url, files.get(CERT)) from error
         raise SetupError(f"can't query {url}: {cause_of(error)}") from error
 

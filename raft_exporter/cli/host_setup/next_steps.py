@@ -52,7 +52,8 @@ def run_doctor(plan: SidecarPlan) -> bool:
             "secrets on the others."
         )
         return False
-    # With TLS, only a member's own sidecar can confirm a Raft port that accepts connections.
+    # For a member without a sidecar, warn only if its Raft port refuses connections or does not answer. With
+    # TLS, the check of an open port fails until the member's own sidecar confirms the server.
     others = [each for each in failed if _member_of(each) not in absent or each.text in {REFUSES, NO_ANSWER}]
     warn(*(f"{each.name}: {each.text}: {each.hint}" for each in others))
     warn(

@@ -16,8 +16,8 @@ from raft_exporter.web.client import SidecarClient
 def refuse_second_secret(plan: SidecarPlan) -> None:
     """Raise SetupError if another member already has a sidecar.
 
-    This is for a plan with new secrets. The existing sidecar has different ones, and would reject the
-    reports.
+    Call this for a plan with newly generated secrets. The existing sidecar has different secrets, and would
+    reject the new sidecar's reports.
     """
     hosts = [host for host in plan.hosts if not is_this_host(host)]
     with ThreadPoolExecutor() as pool:

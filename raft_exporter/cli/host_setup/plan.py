@@ -92,7 +92,8 @@ def units_without_server(servers: Sequence[LocalServer]) -> list[Unit]:
 def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
     """Return whether the existing sidecar with this unit and configuration monitors ``server``.
 
-    If the configuration has no API URL, only the plain unit is assumed to do so.
+    An instance of the template unit monitors the system in its name. Otherwise, the API URL decides. Without
+    a URL, only the plain unit is assumed to monitor the server.
     """
     url = urlsplit(config.node.api.url or "")
     if unit.instance in SERVER_SYSTEMS:
@@ -113,8 +114,8 @@ def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOp
     api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
-    # A file at a path that ``setup`` would not choose belongs to something else, such as an agent. The "path"
-    # may even be a secret that was pasted in place of its file.
+    # A file at a path that ``setup`` would not choose belongs to something else, such as an agent. The error
+    # does not show a missing path, because it may be a secret that was pasted in place of its file.
     foreign = {name for name, path in paths.items() if path != own_paths(unit)[name]}
     if any(not paths[name].exists() for name in foreign):
         raise SetupError(f"{unit.config} names a file that is missing: see raft-exporter check-config")
@@ -152,9 +153,10 @@ def _configured_paths(unit: Unit, config: Config) -> dict[str, Path]:
 
 
 def _of_shell(system: ServerSystem, options: SetupOptions, warnings: list[str]) -> dict[str, Content]:
-    """Return the TLS files that the shell's variables name, for a sidecar that already has its own.
+    """Return the TLS files that the shell's variables name, for a sidecar that already has TLS files.
 
-    Such a sidecar does not need them. So an error is only a warning, unless the files are to be replaced.
+    Such a sidecar does not need the shell's files. So an error is only a warning, unless the files are to be
+    replaced.
     """
     try:
         return shell.tls_files(system)

@@ -58,7 +58,7 @@ def _server(
         if not (process / "comm").read_bytes().startswith(system.program.encode()):
             return None
         files = dict(_open_files(process))
-    except OSError:  # it has ended
+    except OSError:  # the process has ended
         return None
     own = sorted({listeners[name] for name in files if name in listeners})
     raft = next(filter(None, map(_RAFT_FILE.fullmatch, files)), None)
@@ -72,7 +72,7 @@ def _server(
 
 def _open_files(process: Path) -> Iterator[tuple[str, Path]]:
     for link in (process / "fd").iterdir():
-        with suppress(OSError):  # it was closed
+        with suppress(OSError):  # the file was closed meanwhile
             yield os.readlink(link), link
 
 
@@ -86,7 +86,11 @@ def _listeners(proc: Path) -> Iterator[tuple[str, tuple[str, int]]]:
 
 
 def _host(text: str) -> str:
-    """Decode an address, which the kernel prints as 32-bit numbers. Go's ``[::]`` also accepts IPv4."""
+    """Decode an address, which the kernel prints as 32-bit numbers.
+
+    A wildcard address becomes 127.0.0.1. That also works for ``[::]``, because a Go server accepts IPv4 there
+    too.
+    """
     words = (int(text[at : at + 8], 16).to_bytes(4, sys.byteorder) for at in range(0, len(text), 8))
     address = ipaddress.ip_address(b"".join(words))
     return "127.0.0.1" if address.is_unspecified else str(getattr(address, "ipv4_mapped", None) or address)

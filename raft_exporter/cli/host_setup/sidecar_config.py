@@ -41,7 +41,11 @@ def configuration_text(
     expected_voters: int | None = None,
     write_probe: bool = False,
 ) -> str:
-    """Return the YAML. ``files`` are the names of the token and TLS files, in ``folder`` beside it."""
+    """Return the text of a new configuration file.
+
+    ``files`` are the names of the token and TLS files. They are in ``folder``, which is relative to the
+    configuration file.
+    """
 
     def file(name: str) -> str | None:
         return str(PurePath(folder, name)) if name in (*files, SECRET, WEB_TOKEN) else None
@@ -93,7 +97,10 @@ def with_write_probe(text: str) -> str | None:
 
 
 def _with_key(text: str) -> str:
-    """Return the text with the key set, or added after ``url``. KeyError without ``node.api.url``."""
+    """Return the text with ``write_probe: true``. If that key is missing, it is added after ``url``.
+
+    KeyError if ``node.api.url`` is missing too.
+    """
     api: Any = yaml.compose(text, yaml.SafeLoader)
     for name in ("node", "api"):
         _, api = _entries(api)[name]

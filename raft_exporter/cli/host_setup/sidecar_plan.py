@@ -40,7 +40,7 @@ class SetupOptions(NamedTuple):
         return self.write_probe or (joined is not None and joined.write_probe is True)
 
     def restart_time_of(self, system: str) -> float | None:
-        """Return the restart time of the option, or else that of the join file. None without both."""
+        """Return the restart time of the option, or else of the join file. None if neither has one."""
         joined = self.joined.get(system)
         return joined.restart_time if joined and self.restart_time is None else self.restart_time
 

@@ -35,10 +35,13 @@ class ServerSystem(ABC):
     program: str
     token_header: str
     variables: tuple[Variables, ...]
-    """The sets of environment variables that the system's own command reads. The first one set applies."""
+    """The groups of environment variables that the system's own command reads, in order of precedence."""
     api_ports: tuple[int, ...]
     other_ports: tuple[int, ...]
-    """The system's usual ports that have no API. ``setup`` avoids them, because the server logs a request."""
+    """The system's usual ports that have no API.
+
+    ``setup`` avoids these ports, because an HTTP request to one of them shows up in the server log.
+    """
     default_address: str
     """The address to which the system's own command connects if no variable is set."""
     revoke: str
@@ -48,7 +51,7 @@ class ServerSystem(ABC):
     probe_cost = ""
     """A sentence about what the write probe costs on this system, besides its Raft entries."""
     earlier_policies: tuple[str, ...] = ()
-    """The read-only policies that earlier versions have created. They still work, so they stay."""
+    """The read-only policies that earlier versions have created. They still work, so ``setup`` keeps them."""
 
     @property
     def policy(self) -> str:
@@ -80,7 +83,8 @@ class ServerSystem(ABC):
         """Send the request of the write probe once. It changes no data."""
         request = self.write_request
         answer = api.send(request.method, request.path, request.body)
-        if answer.status != request.status:  # Nomad reports the intended conflict as an error
+        # A probe can succeed with an error status: Nomad's probe causes a conflict on purpose.
+        if answer.status != request.status:
             api.accepted(request.path, answer)
 
     def other_policies(self, api: ServerConnection) -> list[str]:
@@ -129,11 +133,11 @@ class ServerSystem(ABC):
 
     @abstractmethod
     def existing_policy(self, api: ServerConnection) -> str | None:
-        """Return the rules of the policy in the cluster, or None."""
+        """Return the rules of the cluster's policy named raft-exporter, or None if it does not exist."""
 
     @abstractmethod
     def create_policy(self, api: ServerConnection, rules: str) -> None:
-        """Write the policy."""
+        """Create the policy named raft-exporter with these rules."""
 
     @abstractmethod
     def update_policy(self, api: ServerConnection, rules: str) -> None:
@@ -211,7 +215,8 @@ class _Vault(ServerSystem):
         self.create_policy(api, rules)
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
-        # Another policy may rely on the default policy for the right to renew the token.
+        # Drop Vault's default policy only if the policy has our rules. With other rules, the token may need
+        # the default policy to renew itself.
         body = {
             "policies": [POLICY],
             "no_default_policy": has_own_policy,
@@ -289,7 +294,8 @@ class _Consul(_Agent):
         return [*_names(token.get("Policies")), *_names(token.get("Roles")), *identities]
 
     def existing_policy(self, api: ServerConnection) -> str | None:
-        # For a missing policy, some versions answer as for a wrong token. The list tells these apart.
+        # Read the list of policies first. If a policy is missing, some versions answer the request for it as
+        # if the token were wrong.
         if all(field(each, "Name") != POLICY for each in api.call("GET", "/v1/acl/policies")):
             return None
         return str(field(api.call("GET", f"/v1/acl/policy/name/{POLICY}"), "Rules"))

@@ -57,7 +57,8 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     if not error.is_refusal:
         plan.warnings.append(f"can't test whether the sidecar has {_permission(plan)}: {error}")
         return
-    if system.name in options.joined:  # a new host needs its sidecar even if the probe can't work yet
+    # Only warn, because a joining host needs its sidecar even if the probe can't work yet.
+    if system.name in options.joined:
         plan.warnings.append(
             f"{system.title} refuses the write probe, which needs {_permission(plan)}. On a host with an "
             "administrator's token, run raft-exporter setup --write-probe"
@@ -82,7 +83,7 @@ def _permission(plan: SidecarPlan) -> str:
 
 
 def edited_config(plan: SidecarPlan) -> str:
-    """Return the existing configuration with the key. SetupError if the user must add it."""
+    """Return the existing configuration with ``write_probe: true``. SetupError if it can't be edited."""
     path = plan.unit.config
     advice = "set node.api.write_probe to true there, and restart the sidecar. Then run setup again"
     if path.is_symlink():
