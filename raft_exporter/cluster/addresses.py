@@ -28,7 +28,7 @@ def host_of(address: str) -> str:
 
 @lru_cache(maxsize=1024)
 def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
-    """Return the IP address in an address with a port, or None if it has a name."""
+    """Return the IP address in ``host:port``, or None if the host is a name."""
     try:
         return ipaddress.ip_address(host_of(address))
     except ValueError:
@@ -36,7 +36,10 @@ def ip_of(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
 
 
 def at_loopback(servers: Iterable[Server]) -> set[str]:
-    """Return the ids of the servers with a loopback address, unless all servers have one."""
+    """Return the ids of the servers with a loopback address.
+
+    The result is empty if all servers have one, because the whole cluster then runs on one host.
+    """
     local = {server.id: is_loopback(server.address) for server in servers if server.address}
     return set() if all(local.values()) else {peer for peer, is_local in local.items() if is_local}
 
@@ -45,7 +48,8 @@ def differ(address: str, other: str) -> bool:
     """Return whether two addresses are certainly different.
 
     A host name can resolve to any IP address, so a name and an IP address with the same port do not differ.
-    Neither does an empty address, or a first ``address`` such as 0.0.0.0 with the same port.
+    The result is also false if one address is empty, or if the ports are equal and ``address`` has a wildcard
+    host such as 0.0.0.0.
     """
     ip, other_ip = ip_of(address), ip_of(other)
     if not address or not other:

@@ -3,7 +3,7 @@
 Usually, the leader tells each node about a removal. Without a leader, a node keeps the configuration that it
 had when it stopped. Suppose that n1 crashes, the autopilot removes it, and then n2 loses power. When n1
 returns, it lists three voters, of which two run. But n3 knows that the voters are n2 and n3. So only n2 can
-restore the quorum, and the page must name n2.
+restore the quorum, and the notification must name n2.
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.quorum import majority
 
 _NEWER: Final = 2.0
-"""Seconds by which another node must have lost its leader later than this node, to have newer knowledge.
+"""The margin in seconds for deciding which of two nodes without a leader has the newer configuration.
 
-A smaller difference proves nothing, because polls and reports are that inexact.
+The other node's configuration counts as newer only if that node lost its leader more than this much later
+than this node. A smaller difference proves nothing, because the times in polls and reports are inexact.
 """
 
 
@@ -29,7 +30,10 @@ class OwnKnowledge(NamedTuple):
     departed: Set[str]
     """The ids of the voters that have left according to earlier reports."""
     log_index: int | None
-    """The node's last log index. None if it is unknown, or if the configuration is not read from that log."""
+    """The node's last log index, which shows how new the node's Raft configuration is.
+
+    None if the index is unknown, or if the configuration does not come from the node's own log.
+    """
     leaderless_for: float | None
     """The seconds since the node last had a leader. None if that is unknown."""
 
@@ -37,16 +41,18 @@ class OwnKnowledge(NamedTuple):
 def departed_voters(own: OwnKnowledge, reports: Iterable[Report]) -> set[str]:
     """Return those of our voters that a newer configuration in one of the reports lacks.
 
-    A majority of the voters always remains. That limits the harm of a false report.
+    The result is empty if less than a majority of the voters would remain. That limits the harm of a false
+    report.
     """
     departed = {peer for report in reports for peer in _lacking_in(report, own)} | own.departed
     return departed if len(own.voters - departed) >= majority(len(own.voters)) else set()
 
 
 def _lacking_in(report: Report, own: OwnKnowledge) -> Set[str]:
-    """Return this sidecar's voters that have left according to a report, if that report knows better.
+    """Return this sidecar's voters that have left according to a report with a newer configuration.
 
-    The longer log has the newer configuration. If a log is unknown, the node that had a leader last has it.
+    The node with the longer log has the newer configuration. If the logs can't be compared, the node that
+    lost its leader later has the newer one.
 
     A server that restarts without a leader can't check any token, so its sidecar often lacks the log and
     the configuration. That sidecar still has its stored roster, with the seats that have become vacant.

@@ -23,7 +23,7 @@ def expires_soon(left: float, lifetime: float | None) -> bool:
     """Return whether a certificate with ``left`` seconds of validity should already have been renewed.
 
     The usual limit is 14 days. If the total ``lifetime`` is below 60 days, the limit is a twentieth of it,
-    because programs renew such certificates automatically, and shortly before they expire.
+    because programs renew such certificates automatically, but only shortly before they expire.
     """
     return left < (14 * _DAY if lifetime is None or lifetime >= 60 * _DAY else lifetime / 20)
 
@@ -144,7 +144,8 @@ class NodeStatus(Struct, frozen=True, tag=True):
     - ``leader_id`` is empty if the node has no leader, and None if the source does not name leaders.
     - ``last_contact`` is the number of seconds since the last contact with the leader, None on the leader.
     - ``heartbeats``: the source of this status also reports heartbeats. While that source is up, missing
-      heartbeats count against a member. Otherwise, they count only while :class:`TelemetryHeard` arrives.
+      heartbeats count against a member. If the field is false, missing heartbeats count only while
+      :class:`TelemetryHeard` arrives.
     - ``still_active``: the server offers itself to clients as the leader, although its Raft does not lead.
     - ``applying_for`` is the number of seconds for which the state machine has been in one call.
     - ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have
@@ -232,10 +233,14 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     absent_from_gossip: tuple[str, ...] = ()
     """The ids of the Raft members that are missing from this server's gossip.
 
-    A token without the permission can hide members too. So this only explains a fault, and proves none.
+    A token without the permission can hide members too. So a missing member can explain a fault that other
+    evidence shows, but does not prove one.
     """
     rejects_token: bool = False
-    """The server rejects the sidecar's token. This is only passed on for sidecars of version 0.7.0."""
+    """The server rejects the sidecar's token.
+
+    The field exists only for the report, in which sidecars of version 0.7.0 expect it.
+    """
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -267,7 +272,7 @@ class LeaderChanged(Struct, frozen=True, tag=True):
 class HeartbeatsAnswered(Struct, frozen=True, tag=True):
     """The node leads, and ``peer`` has answered ``count`` heartbeats since the last record of this kind.
 
-    ``age`` is that of the last answer. ``total`` is the sum of the round-trip times in seconds, and
+    ``age`` is the age of the last answer. ``total`` is the sum of the round-trip times in seconds, and
     ``buckets`` their histogram with :data:`~raft_exporter.cluster.histogram.BOUNDS`.
     """
 
@@ -313,7 +318,9 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
 
 
 class TelemetryHeard(Struct, frozen=True, tag=True):
-    """The node has sent telemetry. So a heartbeat up to this moment would have been reported too.
+    """Proof that the node's telemetry still arrives.
+
+    The telemetry reports heartbeats too. So if it has reported none up to this moment, there were none.
 
     The observer's proof of the main loop travels in the field ``main_loop``. It is not a record of its own,
     because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
@@ -506,7 +513,7 @@ class UnverifiedProblem(Struct, frozen=True):
 
 
 class ReportedAbsence(Struct, frozen=True):
-    """The clock of a member's restart time, as it appears in a report.
+    """How long a member has been away, as it appears in a report. The restart time is measured against it.
 
     The member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0 if it is still
     away.
@@ -545,7 +552,7 @@ class WriteProbeState(Struct, frozen=True):
     worked: float | None = None
     """The seconds since a probe last worked. None if none has."""
     is_only_slow: bool = False
-    """The only failure is an open probe that has taken seconds, and may still work."""
+    """No probe has really failed: the open one has only waited for seconds, and may still succeed."""
 
     @property
     def has_failed(self) -> bool:
@@ -566,11 +573,15 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     confirming: tuple[tuple[str, str], ...] = ()
     """The check and the member of each problem that is pending at the reporter."""
     abstains: tuple[str, ...] = ()
-    """The checks on which the reporter does not vote: they lack a source, or are in ``cant_tell``."""
+    """The checks on which the reporter does not vote, because it lacks their source or can't tell."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
-    """The member for which the reporter has reserved the next restart. Empty: none. None: it accepts any."""
+    """The member for which the reporter has reserved the next restart.
+
+    It is empty if the reporter has reserved no restart. None means that the reporter accepts the restart of
+    any member.
+    """
     signs: tuple[tuple[str, str], ...] = ()
     """Pairs of a member's id and a :class:`Sign` that the reporter observes about that member."""
     leaderless: bool = False
@@ -605,9 +616,10 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     0: not set. None: its version does not report the setting.
     """
     departed: tuple[str, ...] = ()
-    """The ids in the label ``missing`` of the reporter's RaftQuorumAtRisk, if one of them is no voter.
+    """The ids in the label ``missing`` of the reporter's alert RaftQuorumAtRisk.
 
-    They stay listed even if some seats are filled again. A new sidecar uses them to export the same label.
+    The field is set only if one of these members is no longer a voter. The ids stay listed even if new voters
+    fill some of the vacant seats. A new sidecar uses the ids to export the alert with the same label.
     """
     write_probe: WriteProbeState | None = None
     """The state of the reporter's write probe. None if the probe is off, or if its version has none."""
@@ -630,8 +642,8 @@ class Report(Struct, frozen=True, tag=True):
 
     These fields are about the reporting sidecar:
 
-    - ``checks`` has the check and the member of each problem that fires there. ``causes`` repeats some of
-      these pairs with the name of the cause.
+    - ``checks`` has the check and the member of each problem that fires there. ``causes`` has the check, the
+      member and the name of the cause, for each such problem whose cause is known.
     - ``muted`` has the members with an override that only this reporter has, each with the seconds left.
     - ``assessment`` is None if the report contains only evidence.
     """

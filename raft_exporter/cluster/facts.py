@@ -24,8 +24,8 @@ class MemberEvidence(Struct):
     armed_at: float
     """When this sidecar began to watch the member. The time without contact never starts earlier.
 
-    It starts again when the member's address changes, and after a pause of the sidecar or an isolation of its
-    node.
+    The watch starts again when the member's address changes, and after a pause of the sidecar or an isolation
+    of its node.
     """
     grace_until: float = NEVER
     """Until when a member that has just joined stays unknown while there is no contact with it."""
@@ -45,7 +45,10 @@ class MemberEvidence(Struct):
     A port that admits only cluster members does that, but so can a proxy in front of a dead member.
     """
     vouched_at: float = NEVER
-    """The last ``opaque_at`` that counts as a contact, because other evidence showed that the member runs."""
+    """When a probe that the Raft port closed without an answer last counted as a contact.
+
+    Such a probe counts only if other evidence shows that the member runs.
+    """
     contact_at: float = NEVER
     """This sidecar's last contact of any kind with the member. It survives a reset of the other evidence."""
     host_at: float = NEVER
@@ -55,15 +58,16 @@ class MemberEvidence(Struct):
     sidecar_host_since: float = NEVER
     """Since when the member's host has answered the requests to its sidecar without a gap."""
     asked_at: float = NEVER
-    """When the unanswered probe was sent."""
+    """When this sidecar sent the probe that the member has not answered yet."""
     asks_main_loop: bool = True
-    """The unanswered probe is a Raft probe."""
+    """Whether the unanswered probe is a Raft probe, which only the member's main loop can answer."""
     main_loop_stopped: bool = False
     """The member's telemetry continues without a sign of the main loop. Only its own sidecar sees this."""
     stalled_since: float = NEVER
     """Since when the member's main loop hangs.
 
-    Only proof of progress resets it: see ``Member._end_stall``.
+    Missing evidence does not reset this time. Only proof of progress or of a restart does: see
+    ``Member._end_stall``.
     """
     unanswered: int = 0
     """The number of consecutive probes that timed out."""
@@ -84,7 +88,10 @@ class MemberEvidence(Struct):
     run_first_at: float = NEVER
     """The start of the present run of contacts without a failure or a gap. :data:`NEVER` after a failure."""
     run_last_at: float = NEVER
-    """The last contact of that run. A member that was offline needs a run of ``rise_span`` to be online."""
+    """The last contact in the present run of contacts, which began at ``run_first_at``.
+
+    A member that was offline is online again only after a run that lasts ``rise_span``.
+    """
     isolated: bool = False
     """The node beside this sidecar reaches no majority of the voters, so a silent member proves nothing."""
     reported_at: float = NEVER
@@ -104,14 +111,16 @@ class MemberEvidence(Struct):
     unwatched_at: float = NEVER
     """When the member was last stalled while no sidecar could tell whether its process runs.
 
-    Only the member's own sidecar and the leader's have contact with a process whose main loop hangs.
+    A process whose main loop hangs answers no Raft probe. So only two sidecars still have contact with it:
+    its own, which gets its status, and the leader's, which sees it answer heartbeats.
     """
     silent_reporters: int = 0
     """How many credible reporters have lost contact with the member, not counting its own sidecar."""
     reporters_needed: int = 1
     """How many ``silent_reporters`` confirm a failure.
 
-    With that many, a silent member is offline after ``gone_after``. With fewer, it takes ``alone_after``.
+    With that many reporters, a silent member is offline after ``gone_after``. With fewer, it is offline only
+    after ``alone_after``.
     """
     portless: bool = False
     """The member's Raft address has no port, as on a message bus, so this sidecar can't probe it.
@@ -147,7 +156,7 @@ class Contact(Enum):
 
     NONE = auto()
     OTHERS = auto()
-    """Only other sidecars. Their reports do not count on an isolated node."""
+    """Only other sidecars have had contact. While this node is isolated, their reports do not count."""
     HERE = auto()
 
 
@@ -176,8 +185,8 @@ class Facts:
         """Whether the member's Raft port is closed, according to the refused probes.
 
         The refusals are newer than any contact, because a contact resets them. But if no probe has ever
-        reached the member, the probed address can be wrong. A recent contact of any sidecar then outweighs
-        them.
+        reached the member, the probed address can be wrong. The refusals then do not count while any sidecar
+        has had recent contact with the member.
         """
         e, t = self.evidence, self._limits
         silent = self._now - max(self._heard_at, e.reported_at) >= t.suspect_after
@@ -185,7 +194,8 @@ class Facts:
             return PortState.UNKNOWN
         span = e.last_refusal_at - e.first_refusal_at
         confirmed = e.refusals > 1 and span >= t.refusal_span
-        # Wait half a refusal_span longer, because a contact in that time does not contradict a refusal.
+        # A refusal is stale after suspect_after plus half a refusal_span. The extra time is needed because a
+        # contact within half a refusal_span of a refusal does not cancel that refusal.
         stale = self._now - e.last_refusal_at >= t.suspect_after + t.refusal_span / 2
         # An old refusal stops counting if it was never confirmed, or if the member may have returned
         # unnoticed: this node is isolated, another sidecar has had contact since, or this one was paused.
@@ -245,7 +255,7 @@ class Facts:
 
     @cached_property
     def has_recovered(self) -> bool:
-        """Whether the member may be online: it was not offline, or has answered for ``rise_span`` since."""
+        """Whether the member may be online. After being offline, it must first answer for ``rise_span``."""
         e, t = self.evidence, self._limits
         if not self.must_recover:
             return True
@@ -306,7 +316,8 @@ class Facts:
     def host_answers(self) -> bool:
         """Whether the member's host has answered any sidecar within ``host_fresh``.
 
-        Without a port, there is no probe. If the member's own sidecar sees the process hang, its host is up.
+        A member without a port gets no probe that its host could answer. That host counts as up if the
+        member's own sidecar, which runs there, sees the process hang.
         """
         is_reported = self.evidence.portless and self.hangs
         return is_reported or self._now - self._host_at < self._limits.host_fresh
@@ -320,8 +331,10 @@ class Facts:
     def is_unwatched_stall(self) -> bool:
         """Whether the member's main loop hung while its process ran, and no sidecar can see that process now.
 
-        Only the member's own sidecar and the leader's can tell a hung main loop from a frozen process. If
-        both are missing, the member stays stalled instead of becoming offline.
+        A hung main loop and a frozen process both leave the Raft probes unanswered. Only two sidecars have
+        other signs of the process: the member's own gets its status, and the leader's sees it answer
+        heartbeats. If neither reports, the member looks frozen, and would become offline. This fact keeps it
+        stalled.
         """
         e = self.evidence
         if self.previous.state is not State.STALLED or self._now - e.unwatched_at >= self._limits.gone_after:
@@ -332,7 +345,8 @@ class Facts:
     def link_is_broken(self) -> bool:
         """Whether this sidecar has lacked contact with the member for longer than packet loss explains."""
         e, t = self.evidence, self._limits
-        # If its host still answers this sidecar, a packet was probably lost, and is sent again.
+        # If the member's host still answers this sidecar, a packet was probably lost, and TCP sends it again.
+        # So the longer limit applies.
         host_answers = self._now - max(e.host_at, e.sidecar_host_at) < t.host_fresh
         return self._contact_age >= (t.alone_after if host_answers else t.gone_after)
 
@@ -351,8 +365,8 @@ class Facts:
     def is_silent_for_leader(self) -> bool:
         """Whether a member without a port has been silent for ``gone_after``, although it is sent heartbeats.
 
-        The leader's sidecar alone can confirm that: only the leader contacts such a member, and a leader that
-        is cut off steps down.
+        The evidence of the leader's sidecar is enough, because only the leader contacts such a member. The
+        fault can't be the leader's own network, because a leader that is cut off steps down.
         """
         e, limit = self.evidence, self._limits.gone_after
         asked = NEVER < e.awaited_since <= self._now - limit or e.silent_reporters > 0
@@ -431,8 +445,9 @@ class Facts:
 def probe_unanswered(e: MemberEvidence, thresholds: Thresholds) -> bool:
     """Return whether a probe has reached the member's host, and the process does not answer it.
 
-    A TCP acknowledgement after the request proves that the probe has arrived. An answer from the port of the
-    member's sidecar does not prove that, so such answers count only after ``suspect_after``.
+    A TCP acknowledgement after the request proves that the probe has arrived. An answer from the member's
+    sidecar shows only that the host is up. So without an acknowledgement, the probe counts as delivered only
+    when that sidecar has kept answering for ``suspect_after`` since the probe was sent.
     """
     sidecar_answers = e.sidecar_host_at - max(e.asked_at, e.sidecar_host_since) >= thresholds.suspect_after
     return e.unanswered > 0 and (e.host_at > e.asked_at or sidecar_answers)

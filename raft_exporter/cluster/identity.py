@@ -39,15 +39,15 @@ class Identities:
         self.strangers: dict[str, Stranger] = {}
         """The confirmed strangers, by the id of the member whose address they have."""
         self.at_loopback: set[str] = set()
-        """The members with a loopback address in a cluster where others have a real one.
+        """The members with a loopback address, in a cluster where other members have a routable one.
 
-        A probe of such an address from another host reaches that other host, not the member.
+        A probe of such an address reaches the host that sends the probe, which need not be the member's.
         """
         self.is_outsider = False
         """Whether this node is the one in the wrong cluster.
 
-        That is so if most voters are in another cluster, or if the voters that this node's recovery has left
-        out form a cluster of their own.
+        That is so if most voters are in another cluster, or if this node was recovered with ``peers.json``,
+        and the voters that were left out form a cluster of their own.
         """
         self.has_proxy = False
         """Whether this node's process has ended, but something else accepts connections at its Raft port."""
@@ -64,8 +64,9 @@ class Identities:
     def update(self, limit: float, now: float) -> None:
         """Confirm each stranger that has been reported for ``limit`` seconds.
 
-        A stranger whose last report is ``limit`` seconds old is forgotten. The wait is needed because the
-        members of one cluster also disagree for a moment when their leader leaves.
+        A stranger whose last report is ``limit`` seconds old is forgotten. The confirmation waits because the
+        members of one cluster also disagree about the leader and the configuration for a moment when their
+        leader leaves.
         """
         recent = ((peer, each) for peer, each in self._suspected.items() if now - each.at < limit)
         self._suspected = {peer: each for peer, each in recent if peer in self._members}
@@ -160,10 +161,10 @@ class Identities:
     def _is_of_other_cluster(self, report: Report) -> bool:
         """Return whether a reporter belongs to a different cluster from this node, whatever the terms are.
 
-        Different cluster ids prove that. But only Vault has a cluster id, and keeps it in a recovery. So it
-        also counts if the reporter follows a different leader, and lacks this node's leader in its Raft
-        configuration. A member that is only behind can lack that leader in its configuration too, but still
-        follows it.
+        Different cluster ids prove that. But only Vault has a cluster id, and a recovered cluster keeps the
+        old id. So a reporter also belongs to a different cluster if it follows a different leader, and lacks
+        this node's leader in its Raft configuration. The missing entry alone proves nothing: a member whose
+        log is behind can lack the entry too, but still follows this node's leader.
         """
         if self._has_other_cluster_id(report):
             return True

@@ -24,4 +24,4 @@ class InputCounters:
     up: dict[str, bool | None] = field(default_factory=dict)
     """Whether each source is connected, by name. None: the source is optional, and has never connected."""
     heard: bool = False
-    """Whether there was any evidence. The identity of the node does not count."""
+    """Whether any source has delivered evidence, other than the identity of the node."""

@@ -36,7 +36,7 @@ def leadership(state: ClusterState, now: float) -> Leadership:
     address: str | None = node.leader_address
     if leader is None:
         address = None
-    elif leader != node.leader_id and leader in state.members:  # another sidecar reported it
+    elif leader != node.leader_id and leader in state.members:  # only a report names this leader
         address = state.members[leader].server.address
     exists = True if leader is not None else _exists(state, now)
     missing_since = _missing_since(state) if exists is False else None
@@ -52,7 +52,7 @@ def leadership(state: ClusterState, now: float) -> Leadership:
 
 def is_leaderless(state: ClusterState, leader: Leadership, now: float) -> bool:
     """Return whether this node runs without a leader. A candidate has none, even if a report names one."""
-    # The telemetry of a candidate can be silent until its next election.
+    # The telemetry of a candidate can be silent until its next election, so its role stays valid that long.
     longest_silence = 2 * state.thresholds.heartbeat_timeout + TELEMETRY_GAP
     is_candidate = state.node.role is Role.CANDIDATE and now - state.node.status_at < longest_silence
     return leader.exists is False or is_candidate
@@ -91,8 +91,9 @@ def _named(state: ClusterState, now: float) -> str | None:
 def _exists(state: ClusterState, now: float) -> bool | None:
     """Return whether the node has a leader, when no source names one. None if that is unknown.
 
-    Heartbeats in the telemetry prove a leader. A missing name proves none only if the source would name one:
-    a source that has gone silent does not, and neither does an API that refuses the token.
+    Heartbeats in the telemetry prove that there is a leader. A missing name proves that there is none only if
+    the source would name an existing leader. A source that has gone silent would not, and neither would an
+    API that refuses the token.
     """
     node, status = state.node, state.recent_status(now)
     if status is None:
@@ -103,7 +104,7 @@ def _exists(state: ClusterState, now: float) -> bool | None:
         return False
     if node.leader_heartbeat_at == NEVER or now - node.telemetry_at >= TELEMETRY_GAP:
         return None
-    # Telemetry would have contained the heartbeats until its last packet.
+    # The telemetry shows missing heartbeats only up to its last packet, so the gap is measured until then.
     missing = node.telemetry_at - node.leader_heartbeat_at >= state.thresholds.suspect_after
     return False if missing else None
 
@@ -111,9 +112,9 @@ def _exists(state: ClusterState, now: float) -> bool | None:
 def _missing_since(state: ClusterState) -> float:
     """Return since when the node has had no leader. Call this only if it has none.
 
-    That is its last contact with a leader. But if the source of those contacts has stopped, the last known
-    one can be far too old. A follower notices a missing leader within two HeartbeatTimeouts, so the result is
-    at most that long before the node reported the loss.
+    That is the time of its last contact with a leader. But if the source of those contacts has stopped, the
+    last known contact can be far too old. A follower notices a missing leader within two HeartbeatTimeouts.
+    So the result is never earlier than two HeartbeatTimeouts before the node reported the loss.
     """
     noticed_at = state.node.leader_since - 2 * state.thresholds.heartbeat_timeout
     since = max(state.node.leader_contact_at, noticed_at)

@@ -61,8 +61,8 @@ class HeartbeatSource(Struct, frozen=True):
 
     Missing heartbeats count against a member only while the source is ``up``. ``lag`` is the number of
     seconds since the source last sent anything, so heartbeats from that time may not have been reported yet.
-    ``leads_since`` is since when the node leads, but only if the source has reported an answer to any
-    heartbeat.
+    ``leads_since`` is the time at which the node became the leader. It is :data:`NEVER` if the node does not
+    lead, or if the source has not reported an answered heartbeat yet.
     """
 
     up: bool
@@ -117,12 +117,12 @@ class Member:
         self.removed = False
         """Whether the cluster removed the member while it was offline.
 
-        It is kept so that alerts can name it.
+        Such a member stays in the cluster state, so that alerts can name it.
         """
         self.abandoned = False
         """Whether a recovery with ``peers.json`` removed the member.
 
-        Its old data can form a second cluster.
+        If that member starts with its old data, it can form a second cluster.
         """
         self.is_replaced = False
         """Whether a new voter has joined since this member failed."""
@@ -138,12 +138,12 @@ class Member:
         self.moved_at = NEVER
         """When the member came back at a different address.
 
-        A pod can do that before it is detected as down.
+        A pod can restart at a new address so quickly that it is never detected as down.
         """
         self._left_at = NEVER
         """When the member last stopped being online."""
         self._failures: deque[float] = deque(maxlen=_FLAPPING_SLOWLY)
-        """The last times at which the member went offline, without the first stop in each maintenance."""
+        """The last times at which the member went offline. The first stop in a maintenance is left out."""
         self._failed_at = NEVER
         """When the member last went offline, even in a maintenance."""
         self._maintenance: float | None = None
@@ -162,7 +162,7 @@ class Member:
         self.log_changed_at = NEVER
         """When the present value of ``last_log_index`` was first reported."""
         self.log_grew_after = NEVER
-        """When a lower ``last_log_index`` was last reported. So the member has stored entries since then."""
+        """When a lower index than ``last_log_index`` was last reported. The log has grown after that time."""
         self.is_log_relayed = False
         """Whether ``last_log_index`` comes from the leader's autopilot."""
         self.certificate_lifetime: float | None = None
@@ -178,10 +178,7 @@ class Member:
         self.probe_sign: Sign | None = None
         """Why the last probe failed, if that is known."""
         self.other_id = ""
-        """The id of a different node that answered the last probe of the member's address.
-
-        Otherwise empty.
-        """
+        """The id of a different node that answered the last probe of the member's address, or empty."""
         self.sidecar_at = NEVER
         """When the member's own sidecar last returned a report."""
         self.has_silent_sidecar = False
@@ -199,10 +196,13 @@ class Member:
         self.ended_at = NEVER
         """When the member's own sidecar last saw the process gone.
 
-        This sidecar's probes can miss a restart.
+        That reveals a restart that was too quick for this sidecar's probes.
         """
         self.heartbeat_failed_at = NEVER
-        """While this node leads: its first failed heartbeat to the member since any sidecar had contact."""
+        """When a heartbeat from this node, as the leader, to the member first failed.
+
+        Only failures after the last contact of any sidecar with the member count.
+        """
         self._probe_failed = False
         self._connected_at = NEVER
         self._probed_log_at = self._refused_at = self._own_sidecar_contact_at = NEVER
@@ -312,7 +312,7 @@ class Member:
     def trust_silence(self) -> None:
         """Record that the member's Raft port has answered a probe, so that a later timeout counts against it.
 
-        Before that, a silent port may only be waiting for a request in a different protocol.
+        A silent port that has never answered may only be waiting for a request in a different protocol.
         """
         if not self.port_answered:
             self.port_answered = True
@@ -388,12 +388,15 @@ class Member:
     def add_relayed_log(self, log: MemberLog, now: float, thresholds: Thresholds) -> None:
         """Record the member's log index from the leader's autopilot, unless its own sidecar reports the log.
 
-        An index that the autopilot only repeats shows that the log stands still. But if the member has
-        restarted since the leader learned that index, it may have lost its data. The index then keeps its
-        old time, so that it proves nothing about the new process.
+        If the autopilot only repeats an old index, the log counts as unchanged until now. But if the member
+        has restarted since the leader learned that index, it may have lost its data. The index is then
+        recorded with the time at which the leader learned it, so that it proves nothing about the new
+        process.
         """
         if now - self.own_log_at < thresholds.gone_after:
-            return  # the leader's figure is older, and can be the applied index
+            # The member's own sidecar reports its log. The autopilot's figure is older than that report, and
+            # can be the applied index.
+            return
         at, index = now - log.age, log.last_log_index
         if log.repeated_for or self.detected.state is State.OFFLINE:
             index = max(index, self.last_log_index or 0)
@@ -402,7 +405,7 @@ class Member:
         self.add_log(index, at, is_relayed=True)
 
     def add_own_report(self, row: ReportedMember, at: float) -> None:
-        """Record the last contact of the member's own sidecar with it, from a report of the time ``at``.
+        """Record when the member's own sidecar last had contact with it. ``at`` is the report's time.
 
         This counts even if the member is isolated, when the rest of that report is not credible.
         """
@@ -441,7 +444,9 @@ class Member:
             self.sealed_at = at if result.sealed else NEVER
             self.not_joined_at = at if result.not_joined else NEVER
             return
-        self.evidence.portless, self.evidence.disconnected_at = False, NEVER  # a static member has a port
+        # A probed member has a port. If its Raft address lacks one, the port comes from the setting
+        # ``peers``.
+        self.evidence.portless, self.evidence.disconnected_at = False, NEVER
         self.evidence.host_at = max(self.evidence.host_at, host_at)
         if result.outcome is not Outcome.REFUSED:
             self._connected_at = max(self._connected_at, host_at)
@@ -453,7 +458,9 @@ class Member:
         if result.outcome in {Outcome.OK, Outcome.BAD_ANSWER}:
             self.trust_silence()
         elif _is_ignored(result) and not self.port_answered:
-            result = replace(result, outcome=Outcome.BAD_ANSWER)  # like any port with another protocol
+            # The port is open and has never answered, so it may only be waiting for a different protocol.
+            # That counts as a bad answer, because a timeout would make the member look hung.
+            result = replace(result, outcome=Outcome.BAD_ANSWER)
         if self._probe_failed:
             self._add_failure(result, at, thresholds)
         else:
@@ -481,7 +488,8 @@ class Member:
         heard_after = reports.reported_at - known.reported_at
         answered_after = reports.reported_main_loop_at - known.reported_main_loop_at
         if known.portless:
-            answered_after = 0.0  # without a probe that wakes it, an idle main loop has pauses
+            # Gaps in the signs of the main loop do not count here: without probes, an idle main loop pauses.
+            answered_after = 0.0
         if max(heard_after, answered_after) >= thresholds.suspect_after:
             known.reported_since = reports.reported_at
         known.reported_at = max(known.reported_at, reports.reported_at)
@@ -513,7 +521,8 @@ class Member:
         if self.detected.state is before.state:
             return None
         self.is_replaced &= self.detected.state is not State.ONLINE
-        if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):  # still the same failure
+        # A recovering member that goes offline again is still in the same failure, which is counted once.
+        if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:
             # The first stop in a maintenance is planned, and does not count as flapping. A second one does.
@@ -529,7 +538,8 @@ class Member:
     def _end_stall(self) -> None:
         """Forget a hung main loop if it has worked since, the log has changed, or the process has restarted.
 
-        Missing evidence does not end a stall. Neither does a process that has ended, until a new one answers.
+        Missing evidence does not end a stall. If the process has ended, the stall lasts until a new process
+        answers.
         """
         known = self.evidence
         has_worked = max(self.main_loop_heard_at, self.log_changed_at) > known.stalled_since
@@ -543,8 +553,9 @@ class Member:
     ) -> ReportedMember | None:
         """Return the member's row in this sidecar's report: the direct evidence, as ages.
 
-        Return None if this sidecar has neither a recent contact nor a failed attempt. Without a probe or an
-        expected heartbeat, its silence must not confirm a failure.
+        Return None if this sidecar has neither a recent contact nor a failed attempt. A sidecar that neither
+        probes the member nor expects its heartbeats has no contact in any case, so its report must not
+        confirm a failure.
 
         ``reported_at`` is the last contact that the member's own sidecar reported. The row passes it on to
         sidecars that can't reach the member's host. Evidence from before ``armed_at`` is left out, because
@@ -555,7 +566,9 @@ class Member:
         heard_at, main_loop_at, host_at = (
             at if at >= known.armed_at else NEVER for at in (heard_at, known.main_loop_at, self._host_at)
         )
-        if known.main_loop_stopped:  # a hang can be older than this sidecar
+        # The last sign of a hung main loop is reported even from before armed_at, because the hang can have
+        # begun before this sidecar started.
+        if known.main_loop_stopped:
             main_loop_at = known.main_loop_at
         other_process = known.bad_answers and known.path_proven
         failed = known.unanswered or other_process or known.refusals or self._awaits(heartbeats)
@@ -564,7 +577,8 @@ class Member:
             and now - max(heard_at, main_loop_at) >= thresholds.suspect_after
         ):
             return None
-        # Report only the refusals that count here too (Facts.port). Others may come from a different process.
+        # Report only the refusals that this sidecar's own failure detector counts (Facts.port). The other
+        # refusals may come from a port that is not the member's.
         reliable = known.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
@@ -584,10 +598,7 @@ class Member:
         )
 
     def unconnected_for(self, thresholds: Thresholds, now: float) -> float | None:
-        """Return the seconds for which the probes have failed to connect to the member.
-
-        None if they connect.
-        """
+        """Return the seconds for which the probes have failed to connect. None if they connect."""
         seconds = max(now - max(self._connected_at, self.evidence.armed_at), 0.0)
         is_refused = self._refused_at > self._connected_at
         is_silent = self.evidence.unanswered > 0 and seconds >= thresholds.host_fresh
@@ -597,7 +608,7 @@ class Member:
     def never_connected(self) -> bool:
         """Whether no probe has ever connected to the member.
 
-        A firewall may then be blocking only the sidecar.
+        In that case, a firewall may be blocking the sidecar's probes, although the member works.
         """
         return self._connected_at == NEVER
 
@@ -669,7 +680,7 @@ class Member:
         return max(now - max(self.evidence.contact_at, self.evidence.armed_at), 0.0)
 
     def failed_for(self, now: float) -> float:
-        """Return the seconds since the member's last contact or last state change, whichever is longer."""
+        """Return the seconds since the member's last contact or last state change, whichever was first."""
         return max(self.without_contact(now), now - self.detected.since)
 
     def has_failed(self, thresholds: Thresholds, now: float) -> bool:
@@ -713,7 +724,7 @@ class Member:
 
         A new leader expects an answer even from a member that has never given one. But it first needs a sign
         that the source reports heartbeats at all: an answer from any member, or a failed heartbeat to this
-        one.
+        member.
         """
         if not self.evidence.portless or self.evidence.status_at > NEVER:
             return NEVER
@@ -728,7 +739,9 @@ class Member:
         known = self.evidence
         waited = result.round_trip or 0.0
         late = waited >= thresholds.suspect_after
-        if late:  # the member may have stopped since it received the request
+        # A late answer counts from the time of its request, because the member may have stopped since it
+        # received that request.
+        if late:
             known.asked_at = at
             at -= waited
         if result.kind is ProbeKind.RAFT:
@@ -761,7 +774,9 @@ class Member:
                 if result.waiting is not None:
                     known.asked_at = at - result.waiting
                 elif known.unanswered == 1:
-                    known.asked_at = at  # not connected: the host has to answer after this
+                    # The probe could not connect. Only an answer of the host after this time shows that it is
+                    # up.
+                    known.asked_at = at
                 if result.host_age is not None:
                     # The connection succeeded, so the port is open. The run of contacts goes on too, because
                     # a node with a busy main loop still answers heartbeats. If the whole process hangs, the
@@ -786,19 +801,22 @@ class Member:
                 known.last_refusal_at = at
             case _:
                 return
-        if known.is_own_port:  # otherwise the probe may reach another process
+        # A failed probe ends the run of contacts only if the port is known to be the member's.
+        if known.is_own_port:
             known.run_first_at = NEVER
 
     def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
         """Record that a process closed a probe without an answer. Return whether that is a contact.
 
-        The process can be the member behind TLS, or a proxy in front of a dead member. So it counts only if
-        other evidence shows that the member has run within ``gone_after``, and since the last refusal.
+        The process can be the member behind TLS, or a proxy in front of a dead member. So the closed probe
+        counts as a contact only if other evidence shows that the member has run within ``gone_after``, and
+        since the last refusal.
         """
         known = self.evidence
         alive_at = max(known.reported_at, known.status_at, self._own_sidecar_contact_at)
         if alive_at - self._first_bad_answer_at >= thresholds.suspect_after:
-            known.path_proven = False  # it runs, but rejects probes, for example with a new certificate
+            # The member runs, but its port now rejects the probes, for example after a new certificate.
+            known.path_proven = False
         if known.path_proven:
             return False
         known.opaque_at = at

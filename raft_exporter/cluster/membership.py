@@ -56,7 +56,7 @@ class Members(dict[str, Member]):
     def add_host_names(self, reporter: str, names: Mapping[str, str]) -> None:
         """Add the host names from the sidecar of ``reporter``.
 
-        Only a member's own sidecar can change a name.
+        Any sidecar can supply a missing host name, but only the member's own sidecar can change a known one.
         """
         for peer, name in names.items():
             member = self.get(peer)
@@ -74,7 +74,8 @@ class Members(dict[str, Member]):
     def add_replacements(self, signs: Sequence[tuple[str, str]]) -> None:
         """Mark the offline members that another sidecar reports as replaced.
 
-        The sidecar on the replacement's host has started too late to see the new voter join.
+        The sidecar on the replacement's host needs such a report, because it has started too late to see the
+        new voter join.
         """
         for peer, sign in signs:
             if sign == Sign.REPLACED and peer in self:
@@ -83,7 +84,7 @@ class Members(dict[str, Member]):
     def restore(self, memory: Memory, age: float, now: float) -> None:
         """Restore the members that were stored ``age`` seconds ago.
 
-        One that is added later is restored then.
+        A stored member that is not known yet is restored later, when a source reports it.
         """
         self._remembered = {member.server.id: member for member in memory.members}
         self._remembered_at = now - age
@@ -149,12 +150,13 @@ class Members(dict[str, Member]):
     ) -> None:
         """Remove the members that are not ``wanted``. Those that had failed stay, marked as removed."""
         voters = len(self.voters)
-        # Raft needs a majority of the old voters to remove a server. Only peers.json works with fewer.
+        # Raft needs a majority of the old voters to remove a server. So if fewer of them remain, the cluster
+        # was recovered with peers.json.
         recovered = sum(voter.server.id in wanted for voter in self.voters) < majority(voters)
         for peer, member in list(self.items()):
             if peer in wanted:
                 if member.removed:
-                    self._forget(peer)  # it joins again
+                    self._forget(peer)  # a removed member rejoins, and starts as a new one
             elif not member.removed:
                 self.changes.append(Transition(member.server, member.detected, None, name=self.names[peer]))
                 failed = member.has_failed(thresholds, now)

@@ -86,7 +86,7 @@ class Mutes:
         ]
 
     def remember(self, peer: str, now: float) -> tuple[Mute, ...]:
-        """Return the mutes of a member for the stored state."""
+        """Return the mutes of a member as they are stored, with the seconds left in ``until``."""
         return tuple(
             replace(mute, until=mute.until - now) for mute in self._mutes if mute.override.peer == peer
         )

@@ -23,9 +23,9 @@ from raft_exporter.cluster.states import NEVER
 _MIN_PAUSE: Final = 3.0
 """Seconds for which a signal of the node must be missing before that counts as evidence.
 
-This applies to the signs of the main loop, the contact with the leader, and the API and telemetry of an ended
-process. With a long HeartbeatTimeout, an idle main loop pauses for longer, so its limit grows: see
-:meth:`Node.main_loop_stopped`.
+The signals are the signs of the main loop and the contact with the leader. Likewise, a process counts as
+ended only after its API port has been closed and its telemetry silent for this long. With a long
+HeartbeatTimeout, an idle main loop pauses for longer, so its limit grows: see :meth:`Node.main_loop_stopped`.
 """
 _SAMPLE_VALID: Final = 15.0
 """Seconds for which the latest samples of a timer stay valid, so that the next scrape gets them."""
@@ -61,7 +61,10 @@ class Node:
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
     main_loop_seen_at: float = NEVER
-    """The last sign of the main loop with an exact time. A count over a 10 s interval does not set it."""
+    """The last sign of the main loop whose exact time is known.
+
+    The server's in-memory metrics do not set it, because they only count the signs in intervals of 10 s.
+    """
     snapshot: tuple[float, float] = (NEVER, NEVER)
     """Whether the node installs a snapshot, according to its telemetry, as two times.
 
@@ -79,9 +82,9 @@ class Node:
     leader_reported_at: float = NEVER
     """When a source last reported who the leader is, or that there is none."""
     leader_contact_at: float = NEVER
-    """The last contact with the known leader. If the node leads: the last time its main loop answered."""
+    """When the node last had contact with its leader or, if it leads, when its main loop last answered."""
     had_leader_at: float = NEVER
-    """When the node's status last named a leader. Until then, its Raft configuration was current."""
+    """When the node's status last named a leader. Up to that time, its Raft configuration was current."""
     led_at: float = NEVER
     """When the node last reported that it leads."""
     leader_heartbeat_at: float = NEVER
@@ -210,7 +213,8 @@ class Node:
         if role is self.role:
             return False
         if role not in {Role.UNKNOWN, self._known_role}:
-            # An election can be over between two reports.
+            # An election can be over between two reports. So a follower that is the leader in the next report
+            # has held an election too.
             has_won = (self._known_role, role) == (Role.FOLLOWER, Role.LEADER)
             self.elections_total += role is Role.CANDIDATE or has_won
             self._known_role = role
@@ -237,11 +241,12 @@ class Node:
     def _count_leader_change(self, leader_id: str, term: int | None, at: float) -> None:
         """Count a new leader, or a new term of the same leader.
 
-        Regaining contact with a leader is no change.
+        Regaining contact with the same leader in the same term does not count.
         """
         same_id = leader_id == self._last_leader_id
         if term is None or self._last_leader_term is None:
-            # An active Vault that steps down has the new term before it names the new leader.
+            # An active Vault that steps down reports the new term before it names the new leader. The new
+            # term has been counted as a change, so the new id is not counted again.
             changed = not same_id and at - self._new_term_at >= _STEP_DOWN
         else:
             changed = term != self._last_leader_term  # a term has at most one leader

@@ -1,7 +1,7 @@
 """The figures about a member that the views show, such as its term and its log index.
 
-The cluster state keeps a figure after its source has stopped, and the failure detector knows its age. A
-person who reads a dashboard does not. So these functions return None for an outdated figure.
+The cluster state keeps a figure after its source has stopped. The failure detector knows how old each figure
+is, but a person who reads a dashboard does not. So these functions return None for an outdated figure.
 
 For most figures, "outdated" means much older than the last contact with the member. So a dead member keeps
 its last figures, whereas a running member loses those whose source has stopped.
@@ -43,7 +43,7 @@ def last_log_index(member: Member, at: float) -> int | None:
 def main_loop_silence(member: Member, now: float) -> float | None:
     """Return the seconds since the last sign of a member's main loop, or None if no source shows that.
 
-    If the main loop has never answered a Raft probe, the time runs since this sidecar began to probe it.
+    If the main loop has never answered a Raft probe, return the seconds since this sidecar began to probe it.
     """
     known = member.evidence
     is_silent = member.hangs or known.unanswered > 0

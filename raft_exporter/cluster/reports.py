@@ -69,7 +69,8 @@ class ReceivedReport(Struct, frozen=True):
     def of(cls, report: Report, thresholds: Thresholds, now: float) -> ReceivedReport:
         """Convert a report that arrived at ``now``.
 
-        A node with a longer HeartbeatTimeout probes less often. Its contacts count as fresh for longer.
+        If the reporter's node has a longer HeartbeatTimeout, its sidecar probes less often. The times of its
+        contacts are then moved forward, so that they count as recent for longer.
         """
         at = now - report.age
         suspect_after = (report.heartbeat_timeout or thresholds.unit) * thresholds.policy.suspect_after
@@ -146,7 +147,7 @@ class Reports:
 def is_watched(peer: str, credible: dict[str, ReceivedReport]) -> bool:
     """Return whether a reporter would have contact with ``peer``'s process even while its main loop hangs.
 
-    Only two sidecars can: the member's own, and the leader's if it can connect to the member.
+    Only two sidecars have such contact: the member's own, and the leader's if it can connect to the member.
     """
     of_leaders = (received.members.get(peer) for received in credible.values() if received.report.leads)
     return peer in credible or any(contact and contact.unconnected is None for contact in of_leaders)
@@ -155,7 +156,8 @@ def is_watched(peer: str, credible: dict[str, ReceivedReport]) -> bool:
 def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
     """Return whether the check ``peer_stalled`` fires for ``peer`` at another sidecar.
 
-    A frozen process is offline before that check fires. So this shows that only the main loop hangs.
+    A member whose whole process is frozen becomes offline before that check can fire. So a firing check shows
+    that the process runs, and only its main loop hangs.
     """
     return any(("peer_stalled", peer) in received.report.checks for received in credible.values())
 
@@ -163,7 +165,8 @@ def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
 def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresholds) -> ReportSummary:
     """Summarize the credible reports about ``peer``.
 
-    The member's own sidecar runs on the same host, so it can't confirm that the host is down.
+    The member's own sidecar does not count among the ``silent_reporters``: it runs on the same host, so it
+    can't confirm that this host is down.
     """
     reported_at = reported_main_loop_at = reported_host_at = unanswered_at = closed_at = NEVER
     silent, missing = 0, False

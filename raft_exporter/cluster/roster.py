@@ -25,8 +25,8 @@ MAX_VOTERS: Final = 99
 _LASTING: Final = 86_400.0
 """Seconds for which the cluster must have additional voters before the roster's size grows to include them.
 
-Replacing hosts adds voters for a while, and their removal must not leave vacant seats. Up to three voters
-count at once.
+Replacing hosts adds voters for a while, and their removal must not leave vacant seats. The wait applies only
+to sizes above three.
 """
 _NEW: Final = 15.0
 """Seconds for which a sidecar without a stored roster adopts the roster that the other sidecars report."""
@@ -53,7 +53,10 @@ class Roster:
         self.configured = configured
         """The setting ``cluster.expected_voters``, or None. It takes precedence over any other size."""
         self.bootstrap_expect = 0
-        """The server's setting of that name, or 0. It is never stored, so that a correction takes effect."""
+        """The server's setting ``bootstrap_expect``, or 0.
+
+        The value is never stored, so that a corrected setting takes effect.
+        """
         self.vacancies: dict[str, Seat] = {}
         """The seats of the voters that have left and are not replaced, the oldest first."""
         self.is_adopted = False
@@ -118,7 +121,7 @@ class Roster:
         return ReportedRoster(self._size, tuple(vacancies))
 
     def remember(self) -> StoredRoster | None:
-        """Return what is stored for the next start of the sidecar. None while it is new."""
+        """Return what is stored for the next start of the sidecar. None while the roster is new."""
         if self.report() is None:
             return None
         seats = tuple(self._voters.values()), tuple(self.vacancies.values())

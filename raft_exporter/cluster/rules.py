@@ -196,7 +196,8 @@ RULES: Final = (
     Rule(
         State.SUSPECT, Reason.REFUSED, lambda f: bool(f.evidence.refusals), "It refused a connection before."
     ),
-    # Such a port may require TLS, which proves nothing about the member.
+    # A port that has never given a correct answer may only require TLS, so it proves nothing about the
+    # member.
     Rule(
         State.UNKNOWN,
         Reason.BAD_ANSWER,
@@ -211,7 +212,8 @@ RULES: Final = (
 def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected, now: float) -> Detected:
     """Return the state of one member at the observed time ``now`` (seconds), after the ``previous`` one."""
     facts = Facts(evidence, thresholds, previous, now)
-    # A member that was stored as offline may have been back for long. So it need not recover first.
+    # A member that was restored as offline may have returned long ago, while this sidecar was stopped. So a
+    # contact makes it online without the state recovering in between.
     if previous.restored and facts.is_heard:
         previous = Detected.unknown(now)
         facts = Facts(evidence, thresholds, previous, now)

@@ -43,7 +43,7 @@ class RememberedMember(Struct, frozen=True):
     def has_answered(self) -> bool:
         """Whether the member's Raft port has ever answered.
 
-        In an old database, any contact counts as that.
+        An old database lacks ``port_answered``. Any stored contact then counts as an answer.
         """
         return self.contact_age is not None if self.port_answered is None else self.port_answered
 

@@ -92,12 +92,12 @@ class ClusterState:
         self._departed: set[str] = set()
         """The other voters that have left according to reports (``departures.py``).
 
-        They count as removed until this node has a leader again, and so a current configuration.
+        They count as removed until this node has a leader again. Its own configuration is then current.
         """
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
         self.remaining_members: frozenset[str] | None = None
-        """The cluster's members, if reports show that it has removed this node unnoticed. Otherwise None."""
+        """The cluster's members, if reports show that this node was removed without noticing. Else None."""
         self.reports = Reports()
         self.members = Members(self.reports)
         self.roster = Roster()
@@ -110,14 +110,14 @@ class ClusterState:
         self._held_configuration: Configuration | None = None
         """A configuration that the node reported without a leader.
 
-        It may be old, so it waits for a leader.
+        Such a configuration may be outdated, so it is applied only when the node has a leader again.
         """
         self._reported_heartbeat_timeout: float | None = None
         self._reachable_since: float | None = None
         """Since when an isolated node reaches a majority again. None while it reaches none.
 
-        :data:`NEVER` ends the isolation without the usual wait, because the voters or the node's id have
-        changed.
+        It is set to :data:`NEVER` when the voters or the node's id change. The isolation then ends without
+        the usual wait, if the node reaches a majority.
         """
         self._takers: dict[type[Evidence], Callable[[Any, float], None]] = {
             ProbeResult: self._take_probe,
@@ -171,7 +171,7 @@ class ClusterState:
         maintenances = self._maintenances(now)
         for peer, member in self.members.items():
             if member.removed and self.members.successor(peer):
-                continue  # all answers at its address are those of another server
+                continue  # a new member has its address, so no answer from there is its own
             own = peer == self.node.id
             reports = summarize(peer, credible, self.thresholds)
             if own:
@@ -218,7 +218,8 @@ class ClusterState:
         """Return the seconds until :meth:`detect` has to be called again."""
         if self.all_answer(now):
             return self.thresholds.unit / 2
-        # Each call judges all members, and a large cluster often has one that is down.
+        # A large cluster gets a longer interval to save CPU time: each call judges all members, and such a
+        # cluster often has a member that is down.
         return self.thresholds.unit / (4 if self.is_large else 10)
 
     def all_answer(self, now: float) -> bool:
@@ -241,7 +242,8 @@ class ClusterState:
             member.report(self.thresholds, now, heartbeats, own_contact_at(peer, credible))
             for peer, member in self.members.items()
         ]
-        if self._main_loop_stopped(now):  # the telemetry can be newer than the last detection
+        # Test the main loop again, because the telemetry can be newer than the last run of detect().
+        if self._main_loop_stopped(now):
             rows = [
                 replace(row, unanswered=True) if row and row.peer == self.node.id else row for row in rows
             ]
@@ -392,7 +394,7 @@ class ClusterState:
     def expected(self) -> set[str]:
         """The ids of the members, and of the voters that have left a vacant seat.
 
-        Only these can be overridden.
+        An operator can set overrides only for these ids.
         """
         return {*self.members, *self.roster.vacancies}
 
@@ -485,7 +487,7 @@ class ClusterState:
     def heartbeat_source(self, now: float) -> HeartbeatSource:
         """Return whether the source of the node's heartbeats is up.
 
-        If it is down, all heartbeats stop at once, which proves nothing about the members.
+        If that source is down, all heartbeats stop at once, which proves nothing about the members.
         """
         status = self.node.status
         if status is not None and status.heartbeats:
@@ -520,8 +522,9 @@ class ClusterState:
         elif self.isolated:
             if self._reachable_since is None:
                 self._reachable_since = now
-            # With all voters reached, the isolation ends at once. A mere majority must last, because a voter
-            # that answers only now and then must not reset the times without contact each time.
+            # With all voters reached, the isolation ends at once. If only a majority is reached, that must
+            # last for a while. Otherwise, a voter that answers now and then would end the isolation each
+            # time, and so restart all times without contact.
             if reached == len(voters) or now - self._reachable_since >= 2 * self.thresholds.suspect_after:
                 self.isolated, self.resumed_at = False, now
                 for member in self.members.values():
@@ -577,8 +580,8 @@ class ClusterState:
     def _take_answered_ports(self, report: Report) -> None:
         """Record which members' Raft ports have answered the reporter.
 
-        Reports up to version 0.4.0 lack ``port_answered``. There, the age of an answered probe shows the
-        same.
+        Reports up to version 0.4.0 lack ``port_answered``. In such a report, a row with an answered Raft
+        probe shows that the port has answered.
         """
         for row in report.members:
             was_probed = row.raft is not None and row.peer != report.reporter
@@ -667,13 +670,15 @@ class ClusterState:
 
     def _take_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
-        # While the Raft leader is still a standby, no other server can be active either.
+        # A Raft leader that is still a standby serves no client, and no other server can be active either. So
+        # the node counts as having no leader.
         if status.standby and status.role is Role.LEADER:
             status = replace(status, leader_id="", leader_address="")
         node, before = self.node, self.node.status
         node.add_status(status, at)
         if status.leader_id == "" and before is not None and before.leader_id is None:
-            node.leader_since = at  # until now, no source could tell
+            # Until now, no source could tell whether there is a leader. So the time without one starts here.
+            node.leader_since = at
         self._set_role(status.role)
         if status.leader_id is not None:
             self._set_leader(status.leader_id, status.leader_address, at, status.term)
@@ -685,7 +690,7 @@ class ClusterState:
         if (status.commit_index or 0) > committed > 0:
             node.previous_commit_at, node.committed_at = node.committed_at, at
             if node.main_loop_at > NEVER:
-                self._add_main_loop(at)  # only the main loop moves this index
+                self._add_main_loop(at)  # only the main loop raises the commit index
         if own := self.own:
             own.add_status(status, at, self.thresholds)
         if node.has_leader:
@@ -705,7 +710,8 @@ class ClusterState:
     def _lose_status(self, lost: StatusLost, now: float) -> None:
         self.node.status_at = NEVER
         self.node.sealed_at = now if lost.sealed else NEVER
-        if lost.main_loop:  # the next process may not report it
+        # Forget the signs of the main loop. The next process may send none, which would look like a hang.
+        if lost.main_loop:
             self.node.main_loop_at = NEVER
         self.node.closed_since = (self.node.closed_since or now) if lost.refused else None
         if own := self.own:
@@ -733,7 +739,8 @@ class ClusterState:
 
     def _add_leader_contact(self, at: float, *, forgeable: bool) -> None:
         leader = self.members.get(self.node.leader_id)
-        # An older contact can be from an election: Raft also counts a granted vote.
+        # A contact from before this leader was known does not count. It can be from an election, because Raft
+        # records a granted vote as a contact too.
         if leader is not None and at >= self.node.leader_since:
             if at > leader.evidence.heartbeat_at:
                 leader.add_heartbeat(at, self.thresholds, forgeable=forgeable)
@@ -741,14 +748,17 @@ class ClusterState:
 
     def _take_leader(self, change: LeaderChanged, now: float) -> None:
         at = now - change.age
-        if at >= self.node.introduced_at:  # else the observer queued it before it connected
+        # Ignore an outdated change that the observer has queued before it connected.
+        if at >= self.node.introduced_at:
             self._set_leader(change.leader_id, change.leader_address, at)
 
     def _take_role(self, change: RoleChanged, now: float) -> None:
         if now - change.age < self.node.introduced_at:
             return
         if change.role is Role.LEADER and self.node.role is not Role.LEADER and (own := self.own):
-            own.term = None  # it leads in a new term: the old one would show two leaders in one term
+            # The node leads in a new term. With its old term, it would look like a second leader in that
+            # term.
+            own.term = None
         self._set_role(change.role)
 
     def _take_telemetry(self, heard: TelemetryHeard, now: float) -> None:
@@ -764,7 +774,9 @@ class ClusterState:
             return  # other telemetry has shown when the counter grew
         self.node.snapshot = at, (at + worked.within + TELEMETRY_GAP if worked.installs_snapshot else NEVER)
         if worked.any_group and self.own is not None and self.own.speaks_raft:
-            self.node.main_loop_at = max(self.node.main_loop_at, at)  # it must not overrule the probe
+            # The sign can be from another Raft group, so the member's evidence relies on the Raft probe
+            # instead.
+            self.node.main_loop_at = max(self.node.main_loop_at, at)
         else:
             self._add_main_loop(at, worked.within)
 
@@ -819,7 +831,8 @@ class ClusterState:
         if not configuration.servers:
             return  # the node is not bootstrapped yet
         node = self.node
-        # The log of a restarted node can be older than what this sidecar knows.
+        # A node without a leader may have restarted, and its log can have an older configuration than the one
+        # that this sidecar knows. So the reported configuration is held until the node has a leader.
         self._held_configuration = configuration if self.configuration and self._lacks_leader(now) else None
         if self._held_configuration is not None:
             return
@@ -832,7 +845,8 @@ class ClusterState:
         new = next((server.address for server in configuration.servers if server.id == node.id), "")
         node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
         if known is None or configuration.servers != known.servers:
-            self._reachable_since = NEVER  # the majority changed, not the network: don't wait
+            # An isolation may end at once, because the voters have changed, and not the network.
+            self._reachable_since = NEVER
         self._update_members(now, grace=None if known is None else self.thresholds.join_grace)
 
     def _update_members(self, now: float, grace: float | None = None) -> None:
@@ -858,7 +872,8 @@ class ClusterState:
             if own is not None and all(server.id != own for server in servers):
                 servers = (Server(id=own, address=address), *servers)
             elif own is None and address and all(server.address != address for server in servers):
-                servers = (Server(id=address, address=address), *servers)  # until the node answers
+                # The node is listed by its address until a source reports its id.
+                servers = (Server(id=address, address=address), *servers)
         servers = tuple(server for server in servers if server.id not in self._departed)
         self.members.change(
             servers, self.node.id, self.thresholds, now, grace=grace, configured=configured, left=left
