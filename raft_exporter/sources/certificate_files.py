@@ -25,7 +25,7 @@ _INTERVAL: Final = 5.0
 _MAX_BYTES: Final = 4 << 20
 _PEM: Final = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
 _VERSION, _EXTENSIONS, _UTC_TIME, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x17, 0x82, 0x87
-"""Tags of DER."""
+"""The tags that identify these parts of a certificate in its DER encoding."""
 _ALTERNATIVE_NAMES: Final = bytes((0x55, 0x1D, 0x11))
 """The DER encoding of the id of the extension subjectAltName (2.5.29.17)."""
 
@@ -66,7 +66,7 @@ def _paths(settings: Mapping[str, TlsConfig | None]) -> Iterator[tuple[str, str]
 
 
 def read(key: str, path: str) -> CertificateFile | None:
-    """Return the certificate in a file whose expiry makes that file unusable.
+    """Read a file of certificates, and return the one whose expiry makes the file unusable.
 
     In a client's chain, that is the first one to expire, because each must be valid. In a file of CAs, it is
     the last one, because one is enough, as during a rotation. Return None if the file has no readable
@@ -80,7 +80,10 @@ def read(key: str, path: str) -> CertificateFile | None:
 
 
 def chain_end(pem: str) -> float:
-    """Return the earliest Unix time at which a certificate of a chain expires. Infinity if it is damaged."""
+    """Return the earliest Unix time at which a certificate of a chain expires.
+
+    Return infinity if the chain is damaged.
+    """
     with suppress(ValueError, IndexError):
         return min(certificate.unix_end for certificate in _certificates(pem.encode()))
     return math.inf
@@ -105,7 +108,7 @@ def names_in(der: bytes) -> list[str]:
 
 
 def _content(der: bytes) -> list[tuple[int, bytes]]:
-    """Return the elements of a sequence."""
+    """Return the elements inside a DER sequence."""
     return _elements(_elements(der)[0][1])
 
 
@@ -123,7 +126,7 @@ def _validity(der: bytes) -> Certificate:
 
 
 def _elements(der: bytes) -> list[tuple[int, bytes]]:
-    """Return the tag and the content of each element."""
+    """Split DER data into its elements, and return the tag and the content of each."""
     found, at = [], 0
     while at < len(der):
         tag, length, start = der[at], der[at + 1], at + 2

@@ -34,7 +34,10 @@ _PARTS: Final = {
 _FOLDERS: Final = ("", "raft", "server/raft")
 """The folders below the data directory in which the systems keep those files."""
 _UNMAPPED: Final = 65534
-"""The user id that all other users' files seem to have in a user namespace, as under the systemd unit."""
+"""The user id that a user namespace shows as the owner of all other users' files.
+
+The sidecar's systemd unit runs it in such a namespace.
+"""
 
 
 class DataDirectory:
@@ -71,7 +74,8 @@ class DataDirectory:
     async def _measure(self, path: str) -> None:
         """Measure once, in a thread.
 
-        If the disk hangs, wait for that thread, so that no more threads pile up.
+        If the disk hangs, keep waiting for that thread. Further measurements would only pile up blocked
+        threads.
         """
         measuring = asyncio.get_running_loop().run_in_executor(
             None, lambda: (_free(path), _sizes(path), *_raft_folder(path))
@@ -85,7 +89,8 @@ class DataDirectory:
             self._problem = ""
         except OSError as error:
             self.free, self.sizes = None, {}
-            # The node can report a directory of another host or container.
+            # A missing directory is logged only if it is configured. One that the node reports can be on
+            # another host, or in another container.
             if self._path is not None or not isinstance(error, FileNotFoundError):
                 self._log(path, system_reason(error))
 
@@ -116,12 +121,15 @@ def _user(uid: int) -> str:
 def _free(path: str) -> int:
     """Return the free bytes for users other than root. It is 0 if there is no free inode."""
     found = os.statvfs(path)
-    has_inodes = found.f_favail > 0 or found.f_files == 0  # some file systems do not count them
+    has_inodes = found.f_favail > 0 or found.f_files == 0  # some file systems count no inodes
     return found.f_bavail * found.f_frsize if has_inodes else 0
 
 
 def _sizes(path: str) -> dict[str, int]:
-    """Return the bytes of each part that exists. A part of which a directory can't be read is omitted."""
+    """Return the size in bytes of each part of the Raft data that exists, such as the log or the snapshots.
+
+    A part is omitted if one of its directories can't be read.
+    """
     sizes = {}
     for part, names in _PARTS.items():
         with suppress(OSError):

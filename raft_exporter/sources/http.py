@@ -21,7 +21,7 @@ class HttpAnswer(Struct, frozen=True):
 def open_session(socket: str = "") -> aiohttp.ClientSession:
     """Create a session without proxy, cookies and decompression.
 
-    With the path of a Unix ``socket``, it connects only to this socket.
+    If ``socket`` is the path of a Unix socket, the session connects only to that socket.
     """
     import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 

@@ -91,7 +91,7 @@ class NodeSources:
         self._stored_id = stored_id
         self._finder = Finder(self._session)
         self._found: NodeConfig | None = None
-        """The API that the finder found. None with a configured source."""
+        """The node's settings with the API that the search has found. None unless a search has succeeded."""
         self.api_tls: TlsConfig | None = None
         """The TLS settings of the node's API, if it uses TLS."""
         self._take = take
@@ -141,7 +141,7 @@ class NodeSources:
 
     async def close(self) -> None:
         """Stop all clients."""
-        await self._tasks.close()  # first, since the search can start clients
+        await self._tasks.close()  # stop the search first, because it can start new clients
         await self._clients.close()
         if self._statsd is not None:
             self._statsd.close()
@@ -186,9 +186,9 @@ class NodeSources:
 
     @property
     def readings(self) -> Mapping[str, str]:
-        """For a JSON or gauge endpoint: the value that each configured field had.
+        """The last value of each configured field, if the API is a JSON or gauge endpoint.
 
-        Empty while the API is down.
+        The result is empty while the API is down.
         """
         return self._adapter.readings if self._adapter is not None and self._up(API) else {}
 
@@ -317,7 +317,11 @@ class NodeSources:
         self._finder.hint = ""
 
     def _is_observed(self, config: Config) -> bool:
-        """Return whether a source has reported the node's id, and no system is configured to search for."""
+        """Return whether the search for the node's API can stop, because another source monitors the node.
+
+        That is so once a source, such as the observer, has reported the node's id. But if the configuration
+        names a system, the search goes on until it finds that system's API.
+        """
         return self._state.node.introduced and config.node.api.kind is None
 
     def _start_clients(self, config: Config) -> None:
@@ -373,7 +377,8 @@ class NodeSources:
             now = self._now()
             self._telemetry.update(now)
             if self._statsd is not None:
-                # A node without a leader sends telemetry only with each election.
+                # A node without a leader sends telemetry only with each election. So while the API answers,
+                # the telemetry may pause for three HeartbeatTimeouts before it counts as down.
                 thresholds = self._state.thresholds
                 pause = 3 * thresholds.heartbeat_timeout if self._up(API) else 0.0
                 self._statsd.update(now, max(thresholds.suspect_after, pause))
@@ -383,7 +388,8 @@ class NodeSources:
         if self._up(OBSERVER):
             return
         if isinstance(evidence, TelemetryHeard) and self._telemetry.heard_at > NEVER:
-            # The API's metrics lack the heartbeats. As telemetry, they would make the members look silent.
+            # The API's metrics lack the heartbeats. If they counted as a sign that the telemetry is up, the
+            # missing heartbeats would make the members look silent.
             return
         if isinstance(evidence, NodeStatus) and evidence.role is Role.UNKNOWN:
             # Some APIs do not report the role. Telemetry may show it.
@@ -396,7 +402,10 @@ class NodeSources:
             self._take(evidence)
 
     def _known_system(self) -> str | None:
-        """Return the node's system if it is a built-in one. A user's own description can be any system."""
+        """Return the node's system if it is a built-in one, for filtering out other systems' telemetry.
+
+        Return None for an API that the user has described, because that can belong to any system.
+        """
         return self.system if self.system in SYSTEMS or self.system in PROGRAMS else None
 
     def _up(self, source: str) -> bool:
@@ -406,8 +415,8 @@ class NodeSources:
 def _needs_search(config: Config) -> bool:
     """Return whether the sidecar must search this host for the node's API, because no URL is configured.
 
-    If an observer socket is configured and no system is named, the node is a Go service, which has no usual
-    port.
+    There is no search if an observer socket is configured and no system is named. The node is then a Go
+    service, which has no usual API port.
     """
     api = config.node.api
     return api.url is None and (api.kind in SYSTEMS or (api.kind is None and not config.observer.listen))

@@ -99,7 +99,7 @@ class RaftStats(Struct, frozen=True):
     def configuration(self) -> Configuration | None:
         """Return the configuration, or None if ``latest_configuration`` is not valid."""
         servers = parse_servers(self.latest_configuration)
-        # hashicorp/raft up to 1.7.3 always returns 0.
+        # An index of 0 means unknown, because hashicorp/raft up to 1.7.3 always returns 0.
         index = number(self.latest_configuration_index) or None
         return None if servers is None else Configuration(servers, index=index)
 

@@ -46,7 +46,7 @@ def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContex
         raise NodeError("tls", f"TLS files: {reason}: {file}") from error
     # Python 3.13 rejects private CAs without a key usage or authority key identifier. Go and curl do not.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    # An issuing CA is enough without its root, as for Go. Python does that only since 3.13.
+    # Trust an intermediate CA without its root, as Go does. Python does that by default only since 3.13.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if not tls.verify:
         context.check_hostname = False

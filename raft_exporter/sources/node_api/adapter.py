@@ -36,16 +36,16 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
 EVERY: Final = 10
-"""In one of this many polls, an adapter requests and reports everything, even what has not changed."""
+"""The number of polls between two full polls, in which an adapter also reports what has not changed."""
 OPTIONAL_SHARE: Final = 0.5
 """The share of a poll's timeout that an optional request may take, so that it can't make the poll fail."""
 MAX_JSON: Final = 512 * 1024
 """The maximum size of a JSON response in bytes. Python objects can take 50 times as much memory."""
 
 _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
-"""The valid range in seconds. hashicorp/raft does not accept less than five milliseconds."""
+"""The valid HeartbeatTimeouts in seconds. hashicorp/raft does not accept less than five milliseconds."""
 NO_SETTING: Final = "no setting adds it: the server does not report it"
-"""The advice for a need of a health check that this system can't meet at all."""
+"""The advice that is shown if a health check needs data that this system never reports."""
 FORWARDING: Final = "forwarding test"
 """The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
 PROMOTIONS: Final = "promotions"
@@ -106,11 +106,11 @@ UNKNOWN_PROMOTIONS: Final = OptionalHint(
 class Product(NamedTuple):
     """The facts about a server that select its wording in ``config/profiles.yml``.
 
-    They stay known while the server is down, which is when the wording is needed.
+    The sidecar keeps these facts while the server is down, because the alerts need the wording then.
     """
 
     name: str = ""
-    """The name of the profile, if it is not the kind of the API."""
+    """The name of the profile, such as ``openbao``. If it is empty, the node's system selects the profile."""
     version: str = ""
     auto_unseal: bool | None = None
 
@@ -146,7 +146,8 @@ class Adapter(ABC):
     protects_detection_path: ClassVar[bool] = False
     """Whether the server can require a token for ``detection_path`` after all.
 
-    Other systems lack that path, so a refusal of it identifies the system too.
+    Other systems lack that path. So if a server refuses only this path for lack of a token, that identifies
+    the system too.
     """
 
     api_port: ClassVar[int] = 0
@@ -156,7 +157,7 @@ class Adapter(ABC):
     variables: ClassVar[tuple[Variables, ...]] = ()
     """The environment variables with which the system's own CLI finds a server.
 
-    Later ones take precedence.
+    If there are several sets of variables, the later set takes precedence.
     """
 
     default_heartbeat_timeout: ClassVar[float] = 1.0
@@ -174,7 +175,7 @@ class Adapter(ABC):
     """What to do if the Raft port answers with another protocol."""
 
     answers_only_members: ClassVar[bool] = False
-    """Whether the Raft port admits only cluster members, so that only the TLS probe works."""
+    """Whether the Raft port admits only cluster members. The sidecar then uses the TLS probe."""
     logs_empty_connections: ClassVar[bool] = False
     """Whether the server logs each connection to its Raft port that ends without a request."""
 
@@ -238,7 +239,10 @@ class Adapter(ABC):
         LEADER_DEPOSED.name: Condition.NEVER,
         SEAL_FAILING.name: Condition.NEVER,
     }
-    """By check name, what a health check requires on this system, if ``delivers`` gives the wrong answer."""
+    """What must be set up for a health check on this system, by the check's name.
+
+    Only checks for which this does not follow from ``delivers`` need an entry.
+    """
 
     metrics_path: ClassVar[str] = ""
     """The path of the Prometheus endpoint."""
@@ -275,7 +279,8 @@ class Adapter(ABC):
         It is the server with ``own_id``, else the one on the API's host, else the only one on this host.
         """
         hosts = {server: _host(server.address) for server in servers}
-        everywhere = at_loopback(servers)  # a loopback address would match on every host
+        # A loopback address matches on every host, so such servers are only the last choice.
+        everywhere = at_loopback(servers)
         real = {server: host for server, host in hosts.items() if server.id not in everywhere}
         found = (
             [server for server in hosts if server.id == own_id]
@@ -294,8 +299,8 @@ class Adapter(ABC):
     async def _refusal_of_token(self, api: Api) -> str | None:
         """Ask the server whether it knows the token, and return the value for :attr:`refused_token`.
 
-        Call this after a refused request, because only this tells an invalid token from a missing permission.
-        Return None if the server can't answer that at present.
+        Call this after a refused request, because only this question tells an invalid token from a missing
+        permission. Return None if the server can't answer it at present.
         """
         if not api.sends(self.auth_header):
             return ""
@@ -322,7 +327,11 @@ class Adapter(ABC):
         return False
 
     def advice(self) -> dict[str, str]:
-        """Return how to give a check the data that it needs, by need, if the usual advice does not apply."""
+        """Return this system's own advice on how to get the data that health checks need.
+
+        The keys are the names of the needs in ``health/checks/needs.py``. A need without an entry gets the
+        usual advice.
+        """
         return {
             need.name: NO_SETTING for need, condition in self.delivers.items() if condition is Condition.NEVER
         }
@@ -351,8 +360,8 @@ class Adapter(ABC):
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the node once. NodeError if the node does not answer, or is sealed.
 
-        Return NodeIdentity and Configuration if they are known and changed, and always NodeStatus. An
-        endpoint that refuses the token is not an error, but adds a hint.
+        The result always has a NodeStatus. It has a NodeIdentity and a Configuration if they are known and
+        have changed. An endpoint that refuses the token is not an error, but adds a hint.
         """
 
 

@@ -1,8 +1,9 @@
 """What the autopilot of a Consul or Nomad leader knows: which servers are healthy, and their log positions.
 
 The autopilot asks each server for its statistics every 2 s. If a server does not answer, the autopilot
-repeats the old figures, and does not say so. But they include the time since the last heartbeat, to the
-nanosecond. So figures that differ from those in the previous answer are new.
+repeats the old statistics, and does not say so. But the statistics include the time since the last heartbeat,
+to the nanosecond, so new statistics always differ from old ones. The sidecar therefore compares each answer
+with the previous one.
 """
 
 from __future__ import annotations
@@ -78,7 +79,11 @@ class AgentAutopilot:
         self._read_at = NEVER
         """When the request for the last valid answer was sent."""
         self._logs: list[tuple[str, int, float]] = []
-        """The log positions for :meth:`new_logs`: the id, the index, and the earliest time it can be from."""
+        """The log positions that :meth:`new_logs` has not returned yet.
+
+        Each has a follower's id, its last log index, and the earliest time at which the leader can have
+        learned that index.
+        """
         self.hint = ""
         """The permission that the token lacks, or an empty text."""
 
@@ -87,8 +92,8 @@ class AgentAutopilot:
     ) -> tuple[tuple[str, bool], ...]:
         """Send a request if one is due, and return each server's id and health from a recent answer.
 
-        Only a node that ``leads`` is asked. With ``needs_logs``, it is asked more often, because some
-        member's log position is known only from here.
+        The request is sent only if the node ``leads``. It is sent more often if the sidecar ``needs_logs``:
+        the autopilot is then the only source of some member's log position.
         """
         if received := self._request.late(now):
             answer, age = received
@@ -103,10 +108,8 @@ class AgentAutopilot:
     def unreached(self, now: float) -> tuple[str, ...]:
         """Return the followers from which the autopilot gets no new statistics.
 
-        Empty if that is true for all.
-
-        While gossip reaches such a server, the autopilot judges it by its last statistics, and may call it
-        healthy.
+        While gossip reaches such a follower, the autopilot judges it by its last statistics, and may call it
+        healthy. The result is empty if the statistics of all followers are unchanged.
         """
         if not self._health or now >= self._valid_until:
             return ()

@@ -1,7 +1,8 @@
 """Whether a Consul or Nomad follower can forward its clients' requests to the leader.
 
-A working Raft does not show that. The leader opens the connections for Raft, whereas the followers open those
-for forwarding. So a firewall that blocks only one direction can break only the forwarding.
+Working replication does not prove that forwarding works. The leader opens the connections for Raft, whereas
+the followers open those for forwarding. So a firewall that blocks only one direction can break only the
+forwarding.
 """
 
 from __future__ import annotations
@@ -13,7 +14,7 @@ from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 
 _INTERVAL: Final = 5.0
-"""Seconds between two reads. The server logs each one that fails."""
+"""Seconds between two reads that test the forwarding. The server logs each read that fails."""
 _LASTING: Final = 5.0
 """Seconds for which the reads must fail or hang, under one leader, before forwarding counts as broken."""
 
@@ -21,7 +22,7 @@ _LASTING: Final = 5.0
 class AgentForwarding:
     """Tests the forwarding in the background, with a read of ``path`` that only the leader answers.
 
-    A refused token counts as an answer too.
+    If the server refuses the token, the read still counts as answered.
     """
 
     def __init__(self, path: str) -> None:

@@ -49,7 +49,10 @@ _TLS_REQUIRED: Final = b"Client sent an HTTP request to an HTTPS server"
 """How the answer of Go's HTTPS server to a request without TLS begins."""
 _OPENSSL_CODE: Final = re.compile(r"\[SSL: ([A-Z0-9_/]+)\]")
 _DOWN_AFTER: Final = 3
-"""How many polls in a row must fail before an endpoint is down. One refused connection is enough too."""
+"""How many polls in a row must fail before an endpoint is down.
+
+A refused connection marks the endpoint as down at once.
+"""
 
 
 def socket_of(url: str) -> str:
@@ -58,7 +61,7 @@ def socket_of(url: str) -> str:
 
 
 def without_query(url: str) -> str:
-    """Return a URL or path for a message. The query can contain a token."""
+    """Return a URL or path without its query, for use in a message. The query can contain a token."""
     return url.partition("?")[0]
 
 
@@ -91,7 +94,10 @@ class Api:
     """
 
     throttle: Throttle | None = None
-    """Tracks open and rate-limited requests across polls. Without one, a request ends at its timeout."""
+    """Tracks open and rate-limited requests across polls.
+
+    Without a throttle, a request is cancelled at its timeout.
+    """
     _joins = False
 
     def __init__(
@@ -306,7 +312,7 @@ class Poller(ABC):
         """Send the requests of one poll, and evaluate the responses. NodeError if that fails."""
 
     def _lost(self) -> None:  # noqa: B027 - not all endpoints need it
-        """Handle that the endpoint is down."""
+        """React when the endpoint goes down. By default, do nothing."""
 
     async def _api(self, patience: float, headers: Mapping[str, str]) -> Api:
         if self._context is None and self._url.startswith("https:"):
@@ -322,7 +328,7 @@ class Poller(ABC):
         self.error, self.failure = str(error), error.reason
         self.failure_sign = Sign.REMOVED if error.reason == "removed" else sign_of(error)
         if error.reason == "tls":
-            self._context = None  # read the files again next time
+            self._context = None  # the next poll reads the TLS files again
         if self._inputs.up[self._source] and (error.refused or self._failures >= _DOWN_AFTER):
             self._inputs.up[self._source] = False
             self._lost()

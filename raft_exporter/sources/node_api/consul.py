@@ -76,8 +76,8 @@ class ConsulAdapter(Agent):
     metrics_pause = 21.0
     """Seconds without a request for the metrics, after the server has started or lost the leadership.
 
-    Consul then sets a gauge to NaN. For up to two intervals of 10 s, each request would fail and log an
-    error.
+    Consul then sets a gauge to NaN, which JSON can't represent. So for up to two intervals of 10 s, each
+    request would fail, and Consul would log an error.
     """
     auth_header = "X-Consul-Token"
     configuration_permission = "operator:read"
@@ -85,7 +85,8 @@ class ConsulAdapter(Agent):
     """A read that a follower forwards. A follower would answer ``/v1/status/leader`` by itself."""
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
-    # No key has the index 1, so the condition fails when the entry is applied.
+    # With cas=1, the write applies only to a key whose modify index is 1, and no key has that index. So the
+    # entry passes through the Raft log, but changes nothing.
     write_request = WriteRequest(
         "PUT",
         "/v1/kv/raft-exporter/probe?cas=1",

@@ -62,7 +62,7 @@ class DescribedAdapter(Adapter):
         return {} if token is None else {"Authorization": f"Bearer {token.reveal()}"}
 
     def advice(self) -> dict[str, str]:
-        """Return how to meet each need, with the fields and the telemetry that this program has."""
+        """Return how to get the data that health checks need, from this program's fields or telemetry."""
         program, fields = PROGRAMS.get(self._node.system or ""), self._node.api.fields
         telemetry = needs.ADD_TELEMETRY if program is None else program.telemetry
         advice = {
@@ -108,7 +108,7 @@ class GaugeAdapter(DescribedAdapter):
         """Check the configured label of the gauge, when no series has the ``wanted`` value for it.
 
         That can be normal: some programs export only their present state, so a follower has no series for
-        "leader". Raise NodeError if the label is certainly wrong, and add a hint if it may be.
+        "leader". Raise NodeError if the label is certainly wrong, and add a hint if it may be wrong.
         """
         listed = ", ".join(shown(each) for each in values[:_MAX_VALUES])
         text = f"no series has {name}={shown(wanted)}: " + (f"found {listed}" if values else "no such label")
@@ -160,7 +160,7 @@ class JsonAdapter(DescribedAdapter):
         return [*self._turns.news(self._identity(own_id, own_address, servers), members), status]
 
     def _as_listed(self, address: str, servers: Sequence[Server], api_host: str) -> str:
-        """Return the node's address as the members spell it, such as 127.0.0.1 for localhost."""
+        """Return the node's address as the list of members has it, such as 127.0.0.1 for localhost."""
         if any(each.address == address for each in servers):
             return address
         possible = [each for each in servers if not differ(address, each.address)]

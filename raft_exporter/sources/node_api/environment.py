@@ -19,8 +19,9 @@ _NO: Final = {"0", "f", "false"}
 class Variables(Struct, frozen=True):
     """The environment variables of one system's CLI, such as ``VAULT_ADDR``, and their values.
 
-    ``address`` and ``token`` are the names of two variables. The names of those for TLS begin with
-    ``prefix``. If one of these is not set, the variable with the prefix ``fallback`` applies.
+    ``address`` and ``token`` are the names of two variables. The names of the TLS variables begin with
+    ``prefix``, as in ``BAO_CACERT``. If a TLS variable is not set, the one that begins with ``fallback``
+    applies, such as ``VAULT_CACERT``.
     """
 
     prefix: str
@@ -36,10 +37,10 @@ class Variables(Struct, frozen=True):
     def url_or(self, default: str) -> str | None:
         """Return the node's URL, from the variable or else from ``default``.
 
-        None if it is missing or invalid.
+        Return None if both are empty, or if the URL is invalid.
         """
         address = os.environ.get(self.address) or default
-        if address and "://" not in address:  # only Consul accepts this form
+        if address and "://" not in address:  # only Consul's CLI accepts an address without a scheme
             address = f"http://{address}"
         if self._is("HTTP_SSL", _YES) and address.startswith("http://"):
             address = address.replace("http", "https", 1)
@@ -50,7 +51,7 @@ class Variables(Struct, frozen=True):
 
     @property
     def secret(self) -> Secret | None:
-        """The token."""
+        """The token in the environment variable, or None if that is not set."""
         token = os.environ.get(self.token, "").strip()
         return Secret(token) if token else None
 

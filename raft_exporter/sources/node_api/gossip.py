@@ -34,7 +34,7 @@ The request asks for servers only, but Consul before 1.14.9, 1.15.5 and 1.16.1 i
 """
 _ALIVE: Final = {1, "alive"}
 _FAILED: Final = {4, "failed"}
-"""The states of a member in the gossip. Consul reports them as numbers, and Nomad as words."""
+"""The values for an alive and a failed member. Consul reports them as numbers, and Nomad as words."""
 _MAX_NAME: Final = 256
 _Number = Annotated[str, Meta(pattern=r"\A[0-9]{0,5}\Z")]
 
@@ -57,8 +57,8 @@ class Tags(Struct, frozen=True):
     def promotes_all(self) -> bool:
         """Whether the autopilot makes every server a voter.
 
-        The Enterprise editions keep some as non-voters, for redundancy zones and upgrades, and gossip may not
-        show which.
+        The Enterprise editions keep some servers as non-voters, for redundancy zones and upgrades. The gossip
+        does not always show which servers these are.
         """
         return bool(self.build) and "+ent" not in self.build and not self.ap_zone
 
@@ -80,7 +80,7 @@ class GossipMember(Struct, frozen=True, rename="pascal"):
     def raft_address(self) -> str:
         """The Raft address that the member advertises, or an empty text."""
         tags = self.known_tags
-        host = self.addr  # the tag rpc_addr of Nomad is the address for its clients
+        host = self.addr  # not Nomad's tag rpc_addr, which is the address for its clients
         return f"{f'[{host}]' if ':' in host else host}:{tags.port}" if host and tags.port else ""
 
 
@@ -105,7 +105,7 @@ class Gossip:
         """Why the agent does not report its gossip members, or an empty text."""
 
     async def update(self, api: Api) -> None:
-        """Request the members if that is due. A failure only makes them unknown."""
+        """Request the members if that is due. If that fails, forget them, and raise no error."""
         self._wait -= 1
         if self._wait > 0:
             return
@@ -181,7 +181,7 @@ def _may_vote(member: GossipMember) -> bool:
 
 
 def _expected_voters(own_tags: Tags, servers: Sequence[Server]) -> int | None:
-    """Return ``bootstrap_expect``, unless it may include the standbys of redundancy zones."""
+    """Return ``bootstrap_expect``, or None if it is not set or may include non-voters of redundancy zones."""
     has_nonvoters = any(server.suffrage is Suffrage.NONVOTER for server in servers)
     return None if has_nonvoters and not own_tags.promotes_all else int(own_tags.expect or 0) or None
 

@@ -1,7 +1,8 @@
 """The part that the adapters of Consul and Nomad share: the agents of both have the same endpoints.
 
-The agent answers the requests for its state by itself: ``?stale`` prevents forwarding to the leader. It logs
-an error for each refused token, so the adapter asks such an endpoint only every few minutes.
+The agent answers the requests for its state by itself: ``?stale`` prevents forwarding to the leader. The
+agent logs an error each time that it refuses a token. So after a refusal, the adapter asks that endpoint only
+every few minutes.
 """
 
 from __future__ import annotations
@@ -61,7 +62,7 @@ CONFIGURATION: Final = "/v1/operator/raft/configuration?stale=true"
 REFUSED_FOR: Final = 300
 """Polls until the adapter retries an endpoint that has refused the token: about five minutes."""
 SETTLED: Final = 30
-"""How many polls with a leader a restarted server needs to know all tokens, unless it needs a snapshot.
+"""After this many polls with a leader, a restarted server knows all tokens, unless it needs a snapshot.
 
 Tokens are stored in the Raft log. After a restart, the leader's first log entries can arrive ten seconds
 after its first heartbeat. Until then, a rejected token need not be invalid.
@@ -69,7 +70,10 @@ after its first heartbeat. Until then, a rejected token need not be invalid.
 _RESTORING: Final = 600
 """For how many polls with a leader a server may still be waiting for the snapshot that contains the token."""
 _RESTORING_PAUSE: Final = 10
-"""Polls between two attempts with a rejected token during that time, in place of :data:`REFUSED_FOR`."""
+"""Polls between two attempts with a rejected token, while the server may be waiting for a snapshot.
+
+This pause replaces :data:`REFUSED_FOR` during the first ``_RESTORING`` polls with a leader.
+"""
 _NO_NAME: Final = "(unknown)"
 """The name that both systems report for a server that has left their gossip."""
 _NEEDS_PERMISSION: Final = "node.api.token_file with a token that has agent:read adds ids, terms and indices"
@@ -116,7 +120,7 @@ class _Member(
 
 class _Members(Struct, frozen=True, rename="pascal"):
     servers: list[_Member] | None
-    """None until the cluster has formed."""
+    """The servers in the Raft configuration. None until the cluster has formed."""
 
 
 _LEADER: Final = Decoder(RaftAddress)
@@ -193,7 +197,8 @@ class Agent(Adapter):
         received_at = asyncio.get_running_loop().time()
         if own is None:
             self._adopt_known_ids(api)
-        # A server that waits for a leader to check the token would hold the next request too.
+        # A server without a leader can hold a request until it can check the token. If the request for its
+        # own state has timed out like that, skip the request for the members, which it would hold too.
         is_waiting = own is None and SELF not in self._refused and not leader_address
         members = None if is_waiting else await self._members(api, own, due=due)
         if members is not None:
@@ -203,7 +208,8 @@ class Agent(Adapter):
         self._leader = leader_address
         self._turns_with_leader = turns_with_leader + 1 if leader_address else 0
         if self._turns_with_leader in {1, SETTLED}:
-            # A restarted server refuses every token until a leader sends it the commit index.
+            # Retry the refused endpoints. A restarted server refuses every token until a leader sends it the
+            # commit index.
             self._refused.clear()
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
@@ -213,7 +219,8 @@ class Agent(Adapter):
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
-        # A server without a leader may have restarted between two polls. Its first interval is incomplete.
+        # Request no metrics without a leader. The server may have restarted between two polls, and its first
+        # interval of metrics is then incomplete.
         is_ready = bool(leader_address) and received_at >= self._metrics_from
         is_needed = is_ready and not self.situation.sees_main_loop
         # A token that can't read the agent's state can't read its metrics either.
@@ -242,7 +249,8 @@ class Agent(Adapter):
             has_nonvoters = any(server.suffrage is Suffrage.NONVOTER for server in self._servers)
             is_unknown = has_nonvoters and not own.member.known_tags.promotes_all
             self._set_hint(PROMOTIONS, UNKNOWN_PROMOTIONS if is_unknown else "")
-        # A token that can't read the agent would only cause another refusal in the server log.
+        # The autopilot is not asked if the token can't read the agent's state. The request would only cause
+        # another refusal in the server log.
         leads = own is not None and role is Role.LEADER
         now = asyncio.get_running_loop().time()
         autopilot = self._autopilot.poll(api, now, leads=leads, needs_logs=not self.situation.sees_logs)
@@ -273,7 +281,8 @@ class Agent(Adapter):
         if SELF in self._refused:
             return None
         try:
-            # While the disk of the leader hangs, all Consul servers can hold this request, not the others.
+            # While the leader's disk hangs, any Consul server can leave this request unanswered, although it
+            # answers the other requests. The shorter timeout leaves time for those.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 own = await self._own(api)
         except TimeoutError:
@@ -410,7 +419,8 @@ class Agent(Adapter):
         if own is not None:
             status = own.stats.status(leader_id, leader_address or "")
             if status.role is Role.LEADER and identity is not None:
-                # Its address can be newer than the one in the configuration.
+                # A leader names itself by its id. A lookup by address can fail, because its address can be
+                # newer than the one in the configuration.
                 status = replace(status, leader_id=identity.id)
             return status
         # The agent reports the leader that its own Raft node follows, or itself.

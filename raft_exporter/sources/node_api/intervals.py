@@ -1,7 +1,8 @@
 """Evidence for the main loop from the metrics that go-metrics always keeps in memory.
 
-The APIs of Vault, OpenBao, Consul and Nomad return them as JSON, without a telemetry setting of the server:
-the last complete interval of ten seconds. So a main loop that hangs is known after 10 to 20 seconds.
+The APIs of Vault, OpenBao, Consul and Nomad return these metrics as JSON, even if the server has no telemetry
+setting. An answer covers the last complete interval of ten seconds. So a hung main loop is detected after 10
+to 20 seconds.
 """
 
 from __future__ import annotations
@@ -86,7 +87,7 @@ _INTERVAL: Final = Decoder(_Interval)
 class _Failure(Enum):
     TIMEOUT = auto()
     LOGGED = auto()
-    """The status 500, which the server also logs."""
+    """The server answered with status 500, and has logged an error for the request."""
     OTHER = auto()
 
 
@@ -139,8 +140,9 @@ class Intervals:
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
         """Return the evidence from a new interval. It is empty if there is none, or if the request fails.
 
-        A busy server can take longer than one poll to answer. A later poll then uses that answer. If the
-        metrics are not needed, because telemetry shows the main loop, nothing is requested.
+        A busy server can take longer than one poll to answer. A later poll then uses that answer. Nothing is
+        requested unless ``is_needed``. For example, the metrics are not needed while telemetry shows the main
+        loop.
         """
         if not is_needed:
             self.reset()

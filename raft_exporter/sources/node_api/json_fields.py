@@ -107,7 +107,8 @@ class Fields:
         word = (word or Role.UNKNOWN).lower()
         if word not in _ROLES:
             self.missing["role"] = f"expected one of {', '.join(_ROLES)}, got another word"
-            self._show("role", Role.UNKNOWN)  # the word can be a secret at a wrong path
+            # Do not show the word. If the configured path is wrong, the word can be a secret.
+            self._show("role", Role.UNKNOWN)
         return _ROLES.get(word, Role.UNKNOWN)
 
     def last_contact(self) -> float | None:
@@ -180,6 +181,6 @@ def _converted(name: str, found: object, kind: object) -> Any:
 
 
 def _unexpected(name: str, found: object) -> NodeError:
-    """Return the error for a field. It has only the type of the value, which can be a secret."""
+    """Return the error for a field. It names only the value's type, since the value can be a secret."""
     expected, got = _EXPECTED.get(name, "a whole number from 0"), _TYPES.get(type(found), "a number")
     return NodeError("malformed", f"{name}: expected {expected}, got {got}")

@@ -27,7 +27,7 @@ REASONS: Final = (
 """The reasons to reject a scrape, or a line of it."""
 
 _MAX_INTERVAL: Final = 1.0
-"""The longest interval in seconds. Between two scrapes, nothing is known about the heartbeats."""
+"""The longest time between two scrapes, in seconds. In between, the heartbeats are unknown."""
 
 
 class PrometheusTelemetry(Poller):
@@ -58,7 +58,7 @@ class PrometheusTelemetry(Poller):
         self._name = without_query(self._path)
         path = parts.path.rstrip("/")
         self._system = next((each for each in SYSTEMS.values() if each.metrics_path == path), Adapter)
-        """The adapter whose system has this metrics path, for its hints. Otherwise the base class."""
+        """The adapter that supplies the hints: that of the system with this metrics path, or ``Adapter``."""
         self._headers = headers
         self._seconds = interval
         self._clock = clock

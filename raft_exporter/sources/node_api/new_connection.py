@@ -52,7 +52,7 @@ class NewConnections:
         return RETRY if sign or self.sign else INTERVAL
 
     def reset(self, why: Sign | None) -> None:
-        """Forget the results, because the polls can't connect either."""
+        """Forget the results of the tests. Call this while the polls can't connect to the API either."""
         self.sign = self._last_sign = None
         self._forget_certificate(why)
 
@@ -72,7 +72,8 @@ class NewConnections:
         with closing(writer):
             if context:
                 return certificate_of(writer.get_extra_info("ssl_object"))
-            # The kernel accepts connections by itself. Only the server closes one that has no request.
+            # The kernel accepts a connection even if the server does not. So half-close the connection, and
+            # wait until it is closed, which only the server itself does.
             writer.write_eof()
             await reader.read(1)
             return None

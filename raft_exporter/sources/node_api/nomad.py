@@ -36,7 +36,7 @@ class _Server(Struct, frozen=True, rename="pascal"):
 class _Tls(Struct, frozen=True, rename={"rpc": "EnableRPC", "upgrade": "RPCUpgradeMode"}):
     rpc: bool = False
     upgrade: bool = False
-    """The port also accepts connections without TLS."""
+    """Whether the Raft port also accepts connections without TLS (Nomad's ``rpc_upgrade_mode``)."""
 
 
 class _Config(Struct, frozen=True, rename="pascal"):
@@ -68,7 +68,8 @@ class NomadAdapter(Agent):
     metrics_path = "/v1/metrics"
     metrics_setting = "set telemetry.prometheus_metrics = true in Nomad's configuration"
     metrics_permission = "Nomad needs no token here: check the proxy in front of it"
-    # No variable has the index 1, so the condition fails when it is applied.
+    # With cas=1, the write applies only to a variable whose modify index is 1, and no variable has that
+    # index. So the entry passes through the Raft log, but changes nothing.
     write_request = WriteRequest(
         "PUT",
         "/v1/var/raft-exporter/probe?cas=1",

@@ -29,7 +29,7 @@ That is longer than an election takes.
 _WATCHFUL: Final = 120
 """Until this many polls after a change, requests stay frequent while something is wrong."""
 _WATCHFUL_PAUSE: Final = 5
-"""The most polls between two requests in that time."""
+"""The most polls between two requests while something is wrong, until ``_WATCHFUL`` polls after a change."""
 _RECENT: Final = 15.0
 """Seconds within which the telemetry of a healthy node has a sign of its main loop."""
 
@@ -45,7 +45,8 @@ class ReportingLeader(Struct, frozen=True):
     def of(cls, state: ClusterState, now: float) -> ReportingLeader | None:
         """Return the member whose sidecar reports that it leads, or None.
 
-        That sidecar must also connect to the Raft ports of this node and of a majority of the voters.
+        The report counts only if that sidecar can connect to the Raft ports of this node and of a majority of
+        the voters.
         """
         leader = state.reports.leader(state.thresholds, now) or ""
         received = state.reports.own_report(leader, state.thresholds, now)
@@ -123,7 +124,7 @@ class Pace:
     def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:
         """Begin a poll. ``summary`` is any value whose change should speed up the requests.
 
-        They speed up less if the client ``backs_off`` from an overloaded server.
+        The requests speed up less if the client ``backs_off`` from an overloaded server.
         """
         self._turn += 1
         if summary != self._summary:

@@ -87,7 +87,8 @@ class PatientRequest:
             return
         error = sent.exception()
         if error is None:
-            # A refused request counts as served, because it has passed through the server's audit log too.
+            # A status below 500 counts as served. Even a request that the server refuses has passed through
+            # its audit log, so that log does not hang.
             self._served, self._unread = sent.result().status < 500, (sent.result(), self._sent_at)
         else:
             self._served = False if isinstance(error, NodeError) and error.reason == "timeout" else None

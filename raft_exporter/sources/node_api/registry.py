@@ -50,7 +50,7 @@ _OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "ma
 def headers_of(kind: ApiKind | None, token: Secret | None, *, basic: bool = False) -> dict[str, str]:
     """Return the HTTP headers of each request. There are none while the system is unknown.
 
-    Without a ``token``, the environment variables of the system can have one.
+    If ``token`` is None, the token in the system's environment variables is used, such as ``VAULT_TOKEN``.
     """
     adapter = class_of(kind)
     if basic:

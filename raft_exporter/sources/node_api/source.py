@@ -53,7 +53,11 @@ class ApiTiming(Struct, frozen=True):
 
 
 class NodeSource(Poller):
-    """Polls the API of one node. ``timing`` and ``situation`` return what applies to the next poll."""
+    """Polls the API of one node.
+
+    Before each poll, ``timing`` returns its interval and timeout, and ``situation`` returns what the sidecar
+    knows from its other sources.
+    """
 
     def __init__(
         self,
@@ -83,7 +87,7 @@ class NodeSource(Poller):
         self._given: Secret | None = None
         """The token from the login or the file with which the present adapter was created."""
         self.adapter: Adapter | None = None
-        """None until the system is known."""
+        """The adapter of the node's system. None until the system is known."""
         self.advice: dict[str, str] = {}
         """The result of the adapter's ``advice()``. It is cached, because each run of the checks reads it."""
         self._logged_hints: dict[str, str] = {}
@@ -120,14 +124,15 @@ class NodeSource(Poller):
         return (await self._connect(patience, self.token)).without(NO_FORWARDING)
 
     async def test_new_connections(self) -> None:
-        """Open a new connection regularly, and when the API answers again, until cancelled."""
+        """Test a new connection to the API at intervals and after each outage of the API, until cancelled."""
         loop, due = asyncio.get_running_loop(), NEVER
         while self._url.startswith("http"):
             await asyncio.sleep(self._interval())
             if self.failure in _NO_CONNECTION or (self._context is None and self._url.startswith("https:")):
                 self.new_connections.reset(self.failure_sign)
                 due = NEVER
-            elif loop.time() >= due and self.failure != "timeout":  # a hung server gets no more connections
+            # After a timeout, skip the test, so that a hung server gets no further connections.
+            elif loop.time() >= due and self.failure != "timeout":
                 due = loop.time() + await self.new_connections.test(await self._present_context())
 
     async def _present_context(self) -> ssl.SSLContext | None:
@@ -205,7 +210,7 @@ class NodeSource(Poller):
     async def _adapter(self, patience: float) -> Adapter:
         given = self.keeper.login or self._token_file.read()
         if self.adapter is None or given is not self._given:
-            # A new adapter also requests the endpoints that refused the previous token.
+            # A new token gets a new adapter, which retries the endpoints that refused the previous token.
             kind = self.kind or await detect_system(await self._api(patience, {}))
             product, self.adapter = self.product, class_of(kind)(self._node)
             self.adapter.product = product
@@ -230,7 +235,8 @@ class NodeSource(Poller):
         was_closed = self.failure == "refused"
         super()._failed(error)
         if was_closed and not error.refused and not self._sealed:
-            self._lost()  # the process runs again, although its API does not work
+            # The port is no longer closed, so report that the process runs again, although its API fails.
+            self._lost()
 
     def _lost(self) -> None:
         self._take(StatusLost(sealed=self._sealed, refused=self.failure == "refused"))

@@ -27,7 +27,7 @@ _SLOW_PAUSE: Final = 3.0
 _LIMITED_PAUSE: Final = 16.0
 """The longest pause after the status 429, in seconds. The pause starts at 2 s, and doubles each time."""
 _REMEMBERED: Final = 60.0
-"""Seconds after the last pause for which the server counts as overloaded."""
+"""Seconds for which the server still counts as overloaded after the sidecar last paused its requests."""
 
 _IS_SLOW: Final = "the server responds slowly"
 _IS_LIMITED: Final = "the server is rate-limiting requests (status 429)"

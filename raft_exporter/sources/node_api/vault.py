@@ -8,19 +8,20 @@ than ten seconds after it lost the quorum. So the adapter takes role and leader 
 configuration that the node knows, and from the counters of the Raft states that it has entered.
 
 A standby forwards the requests that it can't answer to the active node. Without an active node, it redirects
-them instead, with any token and without one. It also does so if only the forwarding fails:
-``vault_forwarding.py`` tells the two apart.
+them instead, with any token and without one. A standby also redirects if there is an active node, but the
+forwarding fails. ``vault_forwarding.py`` tells the two cases apart.
 
 Only the active node knows the log positions of all members (``autopilot``). Every standby forwards the
-request for them. So that request also tests the forwarding of a standby whose ``sys/health`` does not confirm
-it.
+request for those positions. So the adapter also uses that request to test a standby's forwarding, unless
+``sys/health`` confirms that forwarding works.
 
 The server writes all requests to its audit log, except those for its health, its leader and its seal. So only
 ``sys/health`` and ``sys/leader`` are requested in every poll. The audited requests follow the ``Pace``, and
 their last answers apply in between.
 
-A former leader can stay active. OpenBao then names the new leader in its configuration. Vault always names
-the active node there, but the terms in ``autopilot`` show that Raft has had another election.
+A former leader can stay active. OpenBao then names the new leader in its Raft configuration. Vault always
+marks the active node as the leader in that configuration, but the terms in ``autopilot`` show that Raft has
+had another election.
 """
 
 from __future__ import annotations
@@ -106,7 +107,10 @@ from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
-"""Polls between two requests for the members on the active node. They also show whether it serves clients."""
+"""Polls between two requests for the Raft configuration, while the node is active.
+
+These requests also show whether the node serves clients.
+"""
 _PROBED_PAUSE: Final = 15
 """Replaces ``_SERVED_PAUSE`` while the write probe works, because that shows whether the node serves.
 
@@ -119,9 +123,15 @@ _OPINION_PAUSE: Final = 10
 _PAUSE: Final = 30
 """The usual number of polls between two audited requests to the same endpoint."""
 _TOLD_PAUSE: Final = 300
-"""Polls between two requests for the members on a standby, while the leader's sidecar reports each change."""
+"""Polls between two requests for the Raft configuration, while the node is a standby and all is well.
+
+This long pause applies only while the leader's sidecar reports, because its reports show each change.
+"""
 _BUSY_TURNS: Final = 2
-"""How many polls in a row can time out on a busy server. After more, it may have restarted or been paused."""
+"""How many polls in a row can time out on a server that is only busy.
+
+After more timeouts, the server may have restarted or been paused, so its earlier metrics are discarded.
+"""
 _LEADER_VALID: Final = 3.0
 """Seconds for which the last known leader still applies when a request for the members has no answer.
 
@@ -208,9 +218,9 @@ class VaultAdapter(Adapter):
         "raft_peer_autopilot_healthy": Condition.TOKEN,
     }
     exceptions = Adapter.exceptions | {
-        PEER_STALLED.name: Condition.TELEMETRY,  # a standby of Vault refuses its metrics, whatever the token
+        PEER_STALLED.name: Condition.TELEMETRY,  # a Vault standby refuses its metrics to every token
         LEADER_DEPOSED.name: Condition.TOKEN,
-        SEAL_FAILING.name: Condition.BOTH,  # Vault since version 1.15 needs neither
+        SEAL_FAILING.name: Condition.BOTH,  # Vault 1.15+ needs neither token nor telemetry
     }
     metrics_path = METRICS
     metrics_setting = "set telemetry.prometheus_retention_time above 0 in the server's configuration"
@@ -236,7 +246,7 @@ class VaultAdapter(Adapter):
         self._leader_until = NEVER
         """Until when the leader in ``_servers`` applies."""
         self._late = 0
-        """The number of answers with the members, in a row, that came too late for their poll."""
+        """How many answers in a row with the Raft configuration came too late for their poll."""
         self._metrics: Metrics | None = None
         self._address = ""
         self._local_address = ""
@@ -268,7 +278,10 @@ class VaultAdapter(Adapter):
 
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
-        """Return whether an answer is the refusal of a rate limit. A healthy standby has this status too."""
+        """Return whether an answer is the refusal of a rate limit.
+
+        A healthy standby answers ``sys/health`` with status 429 too, which does not count.
+        """
         return Adapter.is_limited(answer) and b'"standby"' not in answer.body
 
     @classmethod
@@ -318,7 +331,8 @@ class VaultAdapter(Adapter):
             requests_fail=leadership.requests_fail,
         )
         news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
-        # A former leader can still report outdated logs, for example if its disk is full.
+        # Use the log positions only if they come from the present leader. A former leader can still report
+        # outdated ones, for example if its disk is full.
         is_current = logs is not None and logs.leader == status.leader_id
         of_members = member_logs(logs, status.age) if logs is not None and is_current else []
         return [*news, *main_loop, *of_members, *self._served(api, health, leader, loop.time()), status]
@@ -327,11 +341,13 @@ class VaultAdapter(Adapter):
         """Request the health, and decide the pace of the other requests."""
         try:
             health = await ask_any_health(api)
-            # The steps for a sealed server need its program too: vault or bao.
+            # Set the product before with_raft() raises for a sealed server. The alert about a sealed server
+            # needs the product to name the right command: vault or bao.
             self.product = Product(health.product, version_or_empty(health.version), self.product.auto_unseal)
             with_raft(health)
         except NodeError as error:
-            self._entries = StateEntries()  # the node can have restarted before its next answer
+            # Forget the counters of Raft states, because the node may restart before its next answer.
+            self._entries = StateEntries()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
             self._failed_turns += 1
             if error.reason != "timeout" or self._failed_turns > _BUSY_TURNS:
@@ -383,7 +399,11 @@ class VaultAdapter(Adapter):
     def _named_leader(
         self, health: Health, servers: Servers | None, own_id: str | None, now: float
     ) -> tuple[RaftServer | None, bool]:
-        """Return the leader in the Raft configuration or None, and whether it proves that there is none."""
+        """Return the server that the Raft configuration marks as the leader, and whether there is no leader.
+
+        The first value is None if no leader is known. The second is true only if a current answer of the API
+        marks no server as the leader.
+        """
         is_from_api = self._servers is not None
         if servers is None or (is_from_api and now >= self._leader_until):
             return None, False
@@ -402,7 +422,7 @@ class VaultAdapter(Adapter):
         named, has_no_leader = self._named_leader(health, servers, own_id, now)
         if named is None:
             if entered is Role.LEADER and (has_no_leader or self._is_deposed):
-                entered = None  # the metrics are from a time when the node led
+                entered = None  # the metrics are outdated: the node no longer leads
             return _Leadership(
                 entered or Role.UNKNOWN, "" if has_no_leader or entered is Role.CANDIDATE else None
             )
@@ -413,7 +433,7 @@ class VaultAdapter(Adapter):
         return _Leadership(role, named.node_id, named.address)
 
     def _test_forwarding(self, api: Api, health: Health, leader: Leader | None) -> None:
-        """Test the forwarding of a standby whose ``sys/health`` does not confirm it, with a forwarded read.
+        """Test a standby's forwarding with a read, unless ``sys/health`` confirms that forwarding works.
 
         If the test is not possible, add a hint that says why.
         """
@@ -434,7 +454,7 @@ class VaultAdapter(Adapter):
     def _with_forwarding(
         self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float
     ) -> _Leadership:
-        """Return the role and leader ``raft``, corrected by whether this standby can forward requests.
+        """Correct the role and the leader in ``raft`` by whether this standby can forward requests.
 
         If forwarding fails although there is evidence of a leader, the node is a follower that can't forward.
         If it fails and ``raft`` can't tell who leads, the node has no leader.
@@ -449,7 +469,8 @@ class VaultAdapter(Adapter):
             period = self._period_with(leader, now)
             reporting = self.situation.reporting_leader
             address = period.followed_address(leader, reporting, now, has_no_active=has_no_active)
-            # A standby that reads the members by itself names the leader of its own Raft.
+            # A standby that answers the request for the members by itself names the leader that its own Raft
+            # follows. If it still names the active node after the time of an election, that node leads.
             if raft.leader_address == leader.address and period.outlasts_election(
                 self._heartbeat_timeout, now
             ):
@@ -464,7 +485,7 @@ class VaultAdapter(Adapter):
         return raft._replace(leader_id="") if raft.leader_id is None and fails else raft
 
     def _period_with(self, active: Leader, now: float) -> FailedForwarding:
-        """Return the period in which forwarding to this active node fails."""
+        """Return the record of the present failure to forward to the ``active`` node, or start a new one."""
         if self._failed_forwarding is None or self._failed_forwarding.active_address != active.address:
             addresses = [server.address for server in self.situation.servers]
             self._failed_forwarding = FailedForwarding(active, addresses, now)
@@ -491,7 +512,8 @@ class VaultAdapter(Adapter):
         """Return the evidence whether the node serves requests. It is empty unless the node is active."""
         is_active = _claims_active(health, leader) and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
-            self._intervals.hurry(now)  # a Vault standby redirects the request
+            # Request the metrics at once. As a standby, a Vault server has only redirected that request.
+            self._intervals.hurry(now)
         self._was_active = is_active
         served = self._members.result(now) if is_active and api.sends(self.auth_header) else None
         return [] if served is None else [served]
@@ -499,8 +521,9 @@ class VaultAdapter(Adapter):
     def _update_deposed(self, health: Health, logs: Autopilot | None) -> None:
         """Detect a node that is still active, although its Raft term is higher than the one in which it led.
 
-        Standbys report their term only to the active node. So their last reports have the term in which this
-        node led. Without such a report, use the first term that the node had while it was active.
+        Standbys report their term only to the active node. After an election, they report to the new one, so
+        their last reports here have the term in which this node led. Without such a report, use the first
+        term that the node had while it was active.
         """
         if health.standby:
             self._is_deposed, self._active_term = False, 0
@@ -532,7 +555,8 @@ class VaultAdapter(Adapter):
         self, api: Api, health: Health, leader: Leader | None, servers: Servers | None
     ) -> None:
         """NodeError if the node does not use Raft. Add a hint if it never reports its members."""
-        # With another storage, there is no committed index. With Raft only as ha_storage, there are members.
+        # A committed index proves Raft storage, because other storage has none. If Raft is only the
+        # ha_storage, the list of members proves it.
         has_index = leader is not None and leader.raft_committed_index > 0
         self._has_raft = self._has_raft or has_index or servers is not None
         if not self._has_raft and (await ask_seal_status(api)).storage_type != "raft":
@@ -585,7 +609,8 @@ class VaultAdapter(Adapter):
     async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
         """Request the autopilot state if that is due, and return it. Otherwise, return None.
 
-        A standby needs it only if a log position is unknown, or if a member is a non-voter or may have moved.
+        A standby's sidecar needs that state only if a log position is unknown, or if a member is a non-voter
+        or may have moved.
         """
         needs_logs = not self.situation.sees_logs and not api.backs_off
         has_nonvoters = self._servers is not None and not all(
@@ -620,7 +645,7 @@ class VaultAdapter(Adapter):
         """Find the members that run at a new address.
 
         A member may have moved if the sidecar can't reach it, although it still reports to the active node.
-        Only then, the addresses that the servers advertise are requested.
+        The adapter requests the servers' advertised addresses only in that case.
         """
         servers, running = self._servers, set() if logs is None else logs.in_contact
         if servers is None or running.isdisjoint(self._missing()):
@@ -632,7 +657,7 @@ class VaultAdapter(Adapter):
             self._moved = await self._optional(HA_STATUS, ask, api.without(NO_FORWARDING)) or ()
 
     def _missing(self) -> frozenset[str]:
-        """Return the offline members, and this node if it has moved, because the others can't reach it."""
+        """Return the members that can't be reached: the offline ones, and this node if it has moved."""
         return self.situation.offline | {self._moved_here()[0]} - {""}
 
     def _moved_here(self) -> tuple[str, str]:

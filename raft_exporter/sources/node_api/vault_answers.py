@@ -79,7 +79,11 @@ class Health(Struct, frozen=True):
 
     @property
     def ha_state(self) -> tuple[object, ...]:
-        """The fields whose change triggers the audited requests. All are constant on a healthy server."""
+        """The fields that are constant on a healthy server.
+
+        If one changes, the adapter at once sends the requests that it otherwise keeps rare because of the
+        audit log.
+        """
         return (
             self.standby,
             self.performance_standby,
@@ -96,7 +100,10 @@ class Health(Struct, frozen=True):
 
     @property
     def product(self) -> str:
-        """The name of the program. OpenBao began with version 2, and only Vault reports an edition."""
+        """The name of the program: ``vault`` or ``openbao``.
+
+        Only Vault has a version 1.x, and only Vault reports the field ``enterprise``.
+        """
         return "vault" if self.enterprise is not None or self.version.startswith("1.") else "openbao"
 
 
@@ -299,7 +306,7 @@ def with_raft(health: Health) -> Health:
 
 
 async def ask_leader(api: Api) -> Leader:
-    """Request the active node, and the indices of this one."""
+    """Request which node is active, and the log indexes of the node that is asked."""
     return await read(api, LEADER, _LEADER)
 
 
@@ -397,8 +404,9 @@ async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tup
 def read_metrics(body: bytes) -> Metrics:
     """Parse a scrape. Invalid numbers are ignored, and so are terms if there is more than one node id.
 
-    The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice. A term
-    only increases, so the highest is the latest. Another gauge counts only if both agree.
+    The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice, with an
+    old and a new value. A term only increases, so the highest term is the latest. ``fsm_pending`` is used
+    only if both values are equal.
     """
     terms: list[int] = []
     pending: list[int] = []

@@ -1,4 +1,4 @@
-"""Tests whether a standby of Vault or OpenBao can forward requests, and whether it has a leader if it can't.
+"""Tests whether a standby of Vault or OpenBao can forward requests and, if not, whether it has a leader.
 
 A standby that can't forward redirects its clients. But so does a standby without a leader, and it still names
 the last active node. To tell the two apart, the sidecar needs evidence that a leader has worked after the
@@ -53,7 +53,10 @@ _RECENT_TURNS: Final = 3
 _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests of the redirect, and the timeout of each."""
 _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_initialized", "removed"}
-"""After other errors, such as an untrusted certificate, the redirect may work for a client."""
+"""The errors which show that a standby's redirect leads to no active node.
+
+After other errors, such as an untrusted certificate, the redirect may still work for a client.
+"""
 
 
 class ForwardedRead:
@@ -104,7 +107,7 @@ class FailedForwarding:
         self._names_member = active.address in addresses
         """Whether the active node's address is a member's Raft address.
 
-        It is not with ``redact_addresses``, or with a wrong ``cluster_addr``.
+        This is false if the server has ``redact_addresses``, or a wrong ``cluster_addr``.
         """
         self._redirect_fails = False
         self._test: asyncio.Task[None] | None = None
@@ -130,7 +133,7 @@ class FailedForwarding:
             if self._is_confirmed_by(reporting, now):
                 return reporting.address
         keeps_committing = self._commits >= _COMMITS and now - self._committed_at < _COMMIT_VALID
-        awaits_report = reporting is not None and not self._names_member  # only that names the leader
+        awaits_report = reporting is not None and not self._names_member  # only a report can name the leader
         return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
 
     def outlasts_election(self, heartbeat_timeout: float, now: float) -> bool:

@@ -24,7 +24,8 @@ _KIND_PAUSE: Final = 30 * EVERY
 GAUGE_PAUSE: Final = 7
 """Polls between two requests for the metrics, while only a gauge there shows the seal's health.
 
-The server sets that gauge every 60 s, which is not a multiple of this pause.
+The server sets that gauge every 60 s. That is not a multiple of this pause, so the requests do not always
+fall at the same point of that cycle.
 """
 _FAILURE_VALID: Final = 660
 """For how many polls a failed test of the seal counts without a newer result.
@@ -88,12 +89,13 @@ class Seal:
     def reset(self) -> None:
         """Forget the results, because the server is down or sealed.
 
-        If it returns, it has unsealed itself, so the seal works. It can also be a different version then.
+        A server that comes back has unsealed itself, so its seal works again. It can also run a different
+        version, so ``sys/seal-backend-status`` is tried again.
         """
         self._fails_for, self._has_backend_status, self._had_gauge = 0, True, False
 
     async def update(self, api: Api, *, is_active: bool) -> None:
-        """Send the requests that are due. A failure changes nothing."""
+        """Send the requests about the seal that are due. If one fails, the earlier results stay."""
         self._wait -= 1
         self._fails_for -= 1
         self._is_active = is_active

@@ -91,7 +91,7 @@ class TokenKeeper:
         self._ends_at: float | None = None
         self._lifetime = 0.0
         self.login: Secret | None = None
-        """The token of the login."""
+        """The token that the last login returned. None before a login, or if the server refuses it."""
         self.refusal = ""
         """Why the login fails, if a retry is not likely to help. Otherwise empty."""
         self._error = ""
@@ -107,8 +107,8 @@ class TokenKeeper:
     def ends_in(self) -> float | None:
         """Seconds until the token expires, if that is soon and it was not renewed. Otherwise None.
 
-        Another program may write a new token to the file in time. So the expiry counts as soon only in the
-        last tenth of the token's lifetime, and in its last three days.
+        Another program may write a new token to the file in time. So the expiry counts as soon only if less
+        than a tenth of the token's lifetime is left, and also less than three days.
         """
         if self._ends_at is None:
             return None
@@ -147,7 +147,8 @@ class TokenKeeper:
         if renewed.status == HTTPStatus.OK:
             knows_lifetime = self._lifetime > 0
             self._note(decode(_RENEW, renewed, _GRANTED).auth.lease_duration)
-            # Near a token's maximum TTL, a renewal does not show its lifetime. So that needs one lookup.
+            # Near a token's maximum TTL, a renewal returns less than the token's full lifetime. So the
+            # lifetime is read once with the lookup below.
             if knows_lifetime:
                 return
         found = await api.get(_LOOKUP)
@@ -166,7 +167,7 @@ class TokenKeeper:
         answer = await api.post(path, {"role": role, "jwt": account})
         if _DR_SECONDARY in answer.body[:_MAX_ERROR]:
             self.refusal = ""
-            return  # the next attempt after its promotion succeeds
+            return  # a DR secondary accepts logins only after its promotion, so keep retrying
         if answer.status != HTTPStatus.OK:
             failure = f"{path}: {_refusal(answer)}"
             if answer.status in _REFUSED:
@@ -194,7 +195,10 @@ class TokenKeeper:
 
 
 def _refusal(answer: HttpAnswer) -> str:
-    """Return why a login failed. The server names the wrong role or claim, and never the signed token."""
+    """Return why a login failed.
+
+    The server's error is safe to show: it names the role or claim that is wrong, but never the signed token.
+    """
     try:
         errors = ", ".join(_ERRORS.decode(answer.body).errors)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):

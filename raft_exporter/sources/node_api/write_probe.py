@@ -37,7 +37,7 @@ _RETRY: Final = 1.0
 _QUICK_RETRIES: Final = 60
 """How many failed probes in a row use ``_RETRY``.
 
-Later ones have the usual interval, because the server can log each error.
+Later probes have the usual interval, because the server can log each error.
 """
 _LONGEST_WAIT: Final = 60.0
 """The most seconds for which a probe stays open.
@@ -45,7 +45,10 @@ _LONGEST_WAIT: Final = 60.0
 The wait grows up to this limit during a hang, because a hung server keeps each abandoned request in memory.
 """
 _LONGEST_PAUSE: Final = 300.0
-"""The longest pause, in seconds, after probes that can't tell. Consul logs each forbidden request."""
+"""The longest pause, in seconds, after probes with the result "can't tell".
+
+The pause is long because Consul logs each forbidden request.
+"""
 _STEP: Final = 1.0
 """Seconds between two checks for a new leader or a new token, while the probe waits."""
 _MAX_ERROR: Final = 200
@@ -53,7 +56,8 @@ _MAX_ERROR: Final = 200
 _FAILURES: Final = {"redirect", "refused", "timeout"}
 """The errors that any client would get too, so that they count as a failed write.
 
-Other errors can't tell. For example, a TLS error can be caused by the sidecar's own files.
+After any other error, the result is "can't tell". For example, a TLS error can be caused by the sidecar's own
+files.
 """
 _RATE_LIMIT: Final = re.compile(r"rate limit", re.IGNORECASE)
 _TOKEN: Final = re.compile(r"permission denied|ACL (token )?(not found|expired)", re.IGNORECASE)
@@ -89,7 +93,8 @@ class ProbeTarget(NamedTuple):
 def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> Answer:
     """Return what the response to a probe means for writes.
 
-    Only a server error is a failed write. A refusal, as of the token or by a rate limit, can't tell.
+    Only a server error is a failed write. If the server refuses the request, for example because of the token
+    or a rate limit, the result is "can't tell".
     """
     if answer.status == request.status and answer.body.startswith(request.answer):
         return Answer(WriteResult.WORKED)
@@ -140,7 +145,7 @@ class WriteProbe:
         """Probe until cancelled. ``connect`` returns the API with a timeout in seconds."""
         try:
             await self._repeat(target, connect)
-        finally:  # the last result must not count while no probe follows
+        finally:  # once the probes stop, their last result must no longer count
             self.log.answered(WriteResult.CANT_TELL, self._now())
             self.last = None
 
@@ -179,8 +184,8 @@ class WriteProbe:
         """Send one probe, wait up to ``patience`` seconds, and record its result.
 
         In a lasting hang, the caller raises ``patience``, so the open probe succeeds as soon as the server
-        works again. But a probe that was forwarded to a dead leader never does. So a new leader ends the
-        wait, after at least 5 s.
+        works again. But a probe that was forwarded to a dead leader never gets an answer. So a new leader
+        ends the wait, after at least 5 s.
         """
         began = self._now()
         self.log.sent(began)
@@ -213,7 +218,8 @@ class WriteProbe:
 async def _send(target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
-        api = await connect(2 * _LONGEST_WAIT)  # the caller ends the request, by the observed time
+        # This timeout is only a safeguard. The caller ends the request earlier, by the observed clock.
+        api = await connect(2 * _LONGEST_WAIT)
         return judged(request, await api.send(request.method, request.path, request.body), target.token)
     except NodeError as error:
         if error.reason in _FAILURES:

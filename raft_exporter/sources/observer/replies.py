@@ -29,7 +29,7 @@ class ViewMember(Struct, frozen=True):
 
 
 class View(Struct, frozen=True, tag="view"):
-    """The message ``view``: the leader, the members' states and the effect, for the service to read."""
+    """The message ``view``: the leader, the members' states and the problems' effect, for the service."""
 
     leader_id: str
     members: tuple[ViewMember, ...]
@@ -38,9 +38,9 @@ class View(Struct, frozen=True, tag="view"):
 
     @property
     def content(self) -> object:
-        """The parts of the view whose change is sent at once.
+        """The view without its ages, for comparing it with the last view that was sent.
 
-        The ages are left out, since they always change.
+        A change of these parts is sent at once. The ages are left out, since they always change.
         """
         members = [(each.id, each.state, each.reason, each.overridden) for each in self.members]
         return self.leader_id, self.effect, members
@@ -76,5 +76,5 @@ def view_of(state: ClusterState, effect: Effect, now: float) -> View:
 
 
 def encode(message: View | Refusal) -> bytes:
-    """Return the line of a message."""
+    """Encode a message as one line of JSON."""
     return json.encode(message) + b"\n"

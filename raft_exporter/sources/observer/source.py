@@ -33,14 +33,14 @@ SOURCE: Final = "observer"
 _READ: Final = 65_536
 """The most bytes that are read at once, before the event loop does other work."""
 _SENDING: Final = 5.0
-"""Seconds after its last line for which a connected observer keeps out the observers of other nodes.
+"""Seconds after the connected observer's last line for which the observers of other nodes are refused.
 
 A working observer sends a line at least once per second.
 """
 _VIEW_INTERVAL: Final = 0.9
 """Seconds after which an unchanged view is sent again."""
 _MAX_NEW: Final = 8
-"""How many connections may be open without having sent ``hello``. One more closes the oldest."""
+"""How many connections may be open without having sent ``hello``. A further one closes the oldest."""
 _REMEDY: Final = (
     "give each node its own sidecar and socket, with Config.Socket and --observer (observer/README.md)"
 )
@@ -49,7 +49,7 @@ _NEEDS_ROOT: Final = {errno.EACCES, errno.EPERM, errno.EROFS}
 
 @dataclass(eq=False)
 class _Connection:
-    """The connection of one observer."""
+    """One connection from an observer, the Go module that streams Raft's state from the node's process."""
 
     writer: asyncio.StreamWriter
     forgeable: bool
@@ -106,7 +106,7 @@ class ObserverSource:
             self._inputs.up.setdefault(SOURCE, False)
 
     async def close(self) -> None:
-        """Stop listening and close the connection, also one that is accepted at the same time."""
+        """Stop listening and close all connections, including one that is just being accepted."""
         self._closing = True
         for server in self._servers:
             server.close()
@@ -121,8 +121,8 @@ class ObserverSource:
         """Send the view of the members to the observer, if the view has changed or is due again.
 
         Nothing is sent unless the observer has asked for views, and has read the previous one. Any local user
-        can connect over TCP. So such a connection gets views only if ``is_public``: the sidecar's API shows
-        the members without a password or a certificate too.
+        can connect over TCP. So a TCP connection gets views only if ``is_public``, which means that the
+        sidecar's HTTP API shows the members without authentication anyway.
         """
         connection, now = self._current, self._now()
         if connection is None or not (connection.hello and connection.hello.views):
@@ -238,7 +238,7 @@ class ObserverSource:
             self._new.remove(connection)
             self._current = connection
             self._logged.clear()
-            # The refused node may be this one, so stop reporting the refusal.
+            # This observer may be the one that was refused earlier, so stop reporting that refusal.
             self._refused_at = NEVER
             event(_log, logging.INFO, "observer connected", node=identity.id, address=identity.address)
         connection.hello, connection.groups = hello, hello.groups
@@ -293,7 +293,8 @@ class ObserverSource:
         if sign := stream.main_loop(message):
             connection.has_main_loop = True
             sign = replace(sign, forgeable=connection.forgeable)
-        # An observer up to version 0.4.0 shows a hung main loop only by the missing sign.
+        # An observer up to version 0.4.0 shows a hung main loop only by omitting the sign. So its messages
+        # without a sign count as telemetry too.
         if sign or (connection.has_main_loop and message.groups is None):
             self._take(TelemetryHeard(age=message.age_ms / 1000, main_loop=sign))
 

@@ -54,7 +54,7 @@ REASONS: Final = (
 
 
 class Introduction(Struct, tag="hello"):
-    """The message ``hello``."""
+    """The message ``hello``: the first one on a connection, in which the observer identifies its node."""
 
     stream_version: int
     node_id: _Id = ""
@@ -65,7 +65,7 @@ class Introduction(Struct, tag="hello"):
 
 
 class StreamTimer(Struct):
-    """A timer in the message ``stats``."""
+    """The new samples of one go-metrics timer in the message ``stats``: their number and their sum."""
 
     name: str
     count: _Count
@@ -73,7 +73,7 @@ class StreamTimer(Struct):
 
 
 class Stats(Struct, tag="stats"):
-    """The message ``stats``."""
+    """The message ``stats``: the node's Raft statistics, its leader and its timers."""
 
     age_ms: _Age
     stats: RaftStats
@@ -87,7 +87,7 @@ class Stats(Struct, tag="stats"):
 
 
 class StreamServer(Struct):
-    """A server in the message ``configuration``."""
+    """One server of the Raft configuration, in the message ``configuration``."""
 
     id: _Id
     address: _Text
@@ -95,14 +95,14 @@ class StreamServer(Struct):
 
 
 class StreamConfiguration(Struct, tag="configuration"):
-    """The message ``configuration``."""
+    """The message ``configuration``: the node's Raft configuration, with its log index."""
 
     servers: list[StreamServer]
     index: _Count = 0
 
 
 class PeerHeartbeats(Struct):
-    """A peer in the message ``heartbeats``."""
+    """The heartbeats that one follower has answered, in the message ``heartbeats``."""
 
     peer: _Id
     count: _Count
@@ -112,14 +112,17 @@ class PeerHeartbeats(Struct):
 
 
 class Heartbeats(Struct, tag="heartbeats"):
-    """The message ``heartbeats``."""
+    """The message ``heartbeats``: which followers have answered this leader's heartbeats, and how fast."""
 
     age_ms: _Age
     peers: Annotated[list[PeerHeartbeats], Meta(max_length=MAX_SERVERS)]
 
 
 class Observation(Struct, tag="observation"):
-    """The message ``observation``. Its fields depend on its kind."""
+    """The message ``observation``: one event from hashicorp/raft, such as a new leader.
+
+    Which fields are set depends on ``kind``.
+    """
 
     age_ms: _Age
     kind: str
@@ -130,7 +133,7 @@ class Observation(Struct, tag="observation"):
 
 
 class Dropped(Struct, tag="dropped"):
-    """The message ``dropped``."""
+    """The message ``dropped``: how many observations the observer had to discard."""
 
     count: _Count
 
@@ -177,7 +180,8 @@ def status(message: Stats) -> NodeStatus:
         age=message.age_ms / 1000,
         # With several Raft groups, the observer's sink drops the heartbeats that could be another group's.
         heartbeats=(message.groups or 1) == 1,
-        # Raft counts an entry as applied as soon as the FSM call begins. An open call is still pending here.
+        # Raft counts an entry as applied as soon as the FSM call begins. The sidecar counts a call that is
+        # still running as one more pending batch.
         fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
         applying_for=message.applying_ms / 1000,
     )

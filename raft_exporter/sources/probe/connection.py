@@ -53,7 +53,7 @@ async def connect(host: str, port: int, *, dead_after: float, patience: float) -
     over a timeout, and a timeout over a local error. A failed name lookup is a local error.
 
     If the HOST acknowledges nothing for ``dead_after`` seconds, the kernel ends the connection with
-    ETIMEDOUT. A process that does not answer on a running host does not end it.
+    ETIMEDOUT. If only the process is silent, the host still acknowledges, and the connection stays open.
     """
     addresses = await _look_up(host, port, patience)
     errors: list[OSError] = [OSError(errno.EADDRNOTAVAIL, f"no address for {host}")]
@@ -100,11 +100,15 @@ def host_silence(sock: socket.socket) -> float | None:
     except OSError:
         return None
     milliseconds: int = _LAST_ACK_RECV.unpack(info)[0]
-    return max(milliseconds / 1000 - _TICK, 0.0)  # never more than the real time
+    return max(milliseconds / 1000 - _TICK, 0.0)  # subtract a tick, so that the silence is never overstated
 
 
 async def _look_up(host: str, port: int, patience: float) -> Sequence[_AddressInfo]:
-    """Return the addresses of a host. Only a name needs a thread, which a slow DNS server can block."""
+    """Return the socket addresses of a host, which is an IP address or a name.
+
+    An IP address is converted at once. A name is looked up in a thread, because a slow DNS server would
+    otherwise block the event loop. That lookup fails after ``patience`` seconds.
+    """
     try:
         return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
     except socket.gaierror:
@@ -252,7 +256,7 @@ class Connection(ABC, asyncio.Protocol, Generic[R]):
         """Send the request."""
 
     def _end(self) -> None:
-        """Send what ends the connection, if the protocol needs that."""
+        """Send the protocol's closing message, such as that of TLS. By default, send nothing."""
 
     def _answer(self, reply: R) -> None:
         if self._reply is not None:

@@ -75,7 +75,7 @@ class Prober(ABC, Generic[R]):
         self.address = address
         self.timing = timing
         self.lacks_tls = False
-        """The port is known to require TLS, and the prober has none. It then sends no request at all."""
+        """The port is known to require TLS, but ``probe.tls`` is not set. No request is then sent."""
         self._take_result = report
         self._connection: Channel[R] | None = None
         self._schedule = Schedule()
@@ -200,8 +200,9 @@ class Prober(ABC, Generic[R]):
     async def _rest(self, began: float) -> None:
         """Wait until the next probe is due, or until the member closes the connection.
 
-        A closed connection is worth a probe at once, unless it lasted less than ``timing.retry``. Otherwise,
-        a member that closes every connection would be probed without a pause.
+        If the member closes the connection, the next probe starts at once, but only if that connection has
+        lasted for ``timing.retry``. Without this limit, a member that closes every connection would be probed
+        without a pause.
         """
         due = self._schedule.due(began, self.clock.now(), self.timing)
         if self._connection is not None:

@@ -37,8 +37,8 @@ _FIRST_PAUSE: Final = 2.0
 _LONGEST_PAUSE: Final = 60.0
 """The first and the longest pause, in seconds, between two probes of a node at term 0. Each pause doubles.
 
-Such a node logs each probe, and the probe interrupts its pre-vote. During the pauses, it gets ``PING``
-instead.
+Such a node logs each probe, and the probe interrupts its pre-vote. During the pauses, the node gets the
+request ``PING`` instead, which has no such effect.
 """
 
 _CLOSED_AFTER_HANDSHAKE: Final = WireError(
@@ -132,8 +132,9 @@ class RaftConnection(Connection[Reply]):
 class RaftProber(Prober[Reply]):
     """Probes the main loop of one member.
 
-    The answer must have the id ``peer``. If ``peer`` is the member's address, its id is unknown, and any id
-    is valid. A port that speaks gRPC gets no further request: its greeting shows that the process runs.
+    If the member is known only by its address, so that ``peer`` is that address, any id in the answer is
+    valid. Otherwise, the answer must have the id ``peer``. A port that speaks gRPC gets no further request:
+    its greeting shows that the process runs.
     """
 
     kind = ProbeKind.RAFT
@@ -152,9 +153,13 @@ class RaftProber(Prober[Reply]):
         self._any_id = _is_address(peer, address)
         self._opened_at = 0.0
         self.only_touches = False
-        """With ``lacks_tls``: only test that the port is open, because the server would log each knock."""
+        """Whether the prober resets each new connection before the server accepts it.
+
+        That tests only that the port is open. It is used with ``lacks_tls``, if the server would log each
+        connection that ends without a request.
+        """
         self.may_be_shared = False
-        """The port may also serve another protocol, such as HTTP, that waits for more of the probe."""
+        """The port may also serve another protocol, such as HTTP, whose server would wait for more bytes."""
         self.is_ignored = False
         """Other evidence shows that the member's main loop works, although the open probe has no answer."""
 

@@ -118,7 +118,11 @@ class ProbeSource:
 
     @property
     def enabled(self) -> bool:
-        """Whether members are probed. This needs the node's system, because it determines the protocol."""
+        """Whether the sidecar probes the members.
+
+        If the node has an API, the probes wait until its system is known, because the system determines the
+        protocol of the Raft port. With ``probe.port``, they do not wait.
+        """
         probe, api = self._config.probe, self._config.node.api
         has_api = api.url is not None or api.kind in SYSTEMS
         return probe.enabled and (not has_api or probe.port is not None or self._kind() is not None)

@@ -26,7 +26,10 @@ class Timing(Struct, frozen=True):
     interval: float
     """The time from the start of one probe to the start of the next."""
     timeout: float
-    """An unanswered probe is reported as a timeout after this time, and again each time that it passes."""
+    """The time after which an unanswered probe is reported as a timeout.
+
+    While the probe stays unanswered, a further timeout is reported at this interval.
+    """
     retry: float
     """The shorter interval that applies after a refusal, and after the member's return.
 
@@ -89,7 +92,9 @@ class Schedule:
 
     def due(self, began: float, now: float, timing: Timing) -> float:
         """Return when to begin the next probe. The last one began at ``began``."""
-        if self._bad_answers == 1:  # a node that stops can accept a connection before it closes the port
+        # Retry quickly after a first bad answer. A node that is stopping can accept a connection just before
+        # it closes its port.
+        if self._bad_answers == 1:
             delay = timing.retry / 5
         elif self._refusals in {1, 2} or now - self._returned_at < _RETURN_TAKES * timing.interval:
             delay = timing.retry

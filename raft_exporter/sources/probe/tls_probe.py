@@ -29,7 +29,10 @@ _INTERNAL_ERROR: Final = 80
 _ALPN: Final = "raft_storage_v1"
 _ALERT_RECORD: Final = 21
 _ALERT_BYTES: Final = 7
-"""RFC 8446: record type (1 byte), version (2), length (2), level and description of the alert (1 each)."""
+"""The size of a TLS alert record in bytes (RFC 8446).
+
+It has the record type (1 byte), the version (2), the length (2), and the alert's level and number (1 each).
+"""
 _FATAL: Final = 2
 
 

@@ -21,7 +21,8 @@ PROBE: Final = b"\x00\x82\xafProtocolVersion\x03\xacPrevLogEntry\xcf\x7f\xff\xff
 
 A node with a higher term rejects the request because of the term, before any side effect. A node at term 0
 rejects it because of the entry, and so does not mistake it for contact with a leader. A request with a higher
-term would depose the leader. The probe is a constant, so that this can't happen.
+term than the cluster's would depose the leader. The probe is a constant, so that no bug can give it such a
+term.
 """
 
 PING: Final = b"\x00\x81\xafProtocolVersion\x7f"
@@ -61,7 +62,8 @@ class AnswerReader:
     """
 
     def __init__(self) -> None:
-        # An answer has no arrays. The unpacker would reserve memory for the announced number of items.
+        # Arrays are refused, because a valid answer has none, and the unpacker would reserve memory for as
+        # many items as an array announces.
         self._unpacker = msgpack.Unpacker(
             raw=True, strict_map_key=False, max_buffer_size=MAX_ANSWER, max_array_len=0
         )

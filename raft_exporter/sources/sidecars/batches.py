@@ -1,9 +1,9 @@
 """Answers several requests for this sidecar's report with one report.
 
 In a large cluster, all sidecars ask the voters' sidecars. Creating a report for each request would cost CPU
-time in proportion to the square of the cluster's size. A cached report is no solution: the receiver counts
-its ages from the start of the request, so old contacts would look fresh. Instead, requests wait briefly, and
-share a report that is newer than all of them.
+time in proportion to the square of the cluster's size. A cached report is no solution: the receiver assumes
+that the report was written at the start of its request, so old contacts would look fresh. Instead, requests
+wait briefly, and share a report that is newer than all of them.
 """
 
 from __future__ import annotations

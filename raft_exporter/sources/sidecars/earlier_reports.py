@@ -21,14 +21,16 @@ _LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION
 
 
 def converted(report: Report, *, api_expired: bool = False) -> Report:
-    """Return a report from before version 0.4.0 with a complete assessment."""
-    # Before version 0.3.0, there is none. Such a sidecar must not block the restarts of an upgrade.
+    """Complete the assessment in a report from before version 0.4.0, and return that report."""
+    # A report from before version 0.3.0 has no assessment. With reserved=None, such a sidecar accepts the
+    # restart of any member, so that it does not block an upgrade.
     sent = report.assessment or Assessment(leader=report.leader, voters=tuple(_voters(report)), reserved=None)
     assessment = replace(
         sent,
         signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
-        # After a restart, version 0.3.0 keeps an old problem pending for a minute. That must not resolve it.
+        # After a restart, version 0.3.0 keeps an old problem pending for a minute. Its pending checks count
+        # as "can't tell", so that they do not resolve that problem.
         cant_tell=tuple(sorted({check for check, _ in sent.confirming})),
         cant_tell_members=tuple(
             voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part

@@ -39,7 +39,8 @@ class FetchTiming(Struct, frozen=True):
         """Return the timing for T = ``unit`` seconds.
 
         By default, the interval is T/2 and the timeout 0.8 T, but at least 0.5 s. A report is valid for 2 T.
-        So one request can time out without a gap. With 30 % packet loss, this timeout has the fewest gaps.
+        So the last report stays valid even if one request times out. With 30 % packet loss, this timeout
+        leaves the fewest periods without a valid report.
         """
         longest = max(0.8 * unit, 0.5)
         limit = min(timeout or longest, longest)
@@ -52,8 +53,8 @@ class FetchTiming(Struct, frozen=True):
     def report_gap(self, *, calm: bool) -> float:
         """Return the seconds for which this sidecar may delay its answer, to share one report among requests.
 
-        The other sidecar's previous report must stay valid meanwhile. So the limit is T/5, and only T/10 if
-        the cluster is ``calm``, because the requests are then further apart.
+        The report that the asking sidecar already has must stay valid during the delay. So the limit is T/5,
+        and only T/10 if the cluster is ``calm``, because the requests are then further apart.
         """
         return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
 
@@ -105,8 +106,8 @@ class FetchLoop(ABC):
     async def _rest(self, began: float) -> None:
         """Wait until the next request is due. The last one began at ``began``.
 
-        Requests are usually aligned with those of the other tasks. After a failure they are not, since that
-        could delay the retry.
+        A request is usually sent at the same moment as those of the sidecar's other tasks, to save CPU time.
+        A retry after a failure does not wait for that moment.
         """
         now, interval = self.clock.now(), self.timing.interval
         urgent = self._failures and not self.calm

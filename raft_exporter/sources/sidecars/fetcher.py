@@ -3,8 +3,8 @@
 Each request is also evidence about the member's host, though not about its Raft process:
 
 - A valid report proves that the host is up.
-- So does an invalid response, unless a secret or TLS authenticates the sidecars. It may then come from a
-  different host that has taken over a dead member's address.
+- An invalid response proves the same, but only if neither a secret nor TLS authenticates the sidecars. With
+  authentication, it may come from a different host that has taken over a dead member's address.
 - A refused connection always proves that the host is up. An attacker can use that only to make a dead member
   look like a stalled process, which becomes offline too.
 """
@@ -104,7 +104,8 @@ class ReportFetcher(FetchLoop):
         self._is_host_known = False
         """Whether a valid report has come from this URL.
 
-        The URL then counts as being on the member's host.
+        If so, a refused connection to this URL shows that the member's host is up, even if the URL has a
+        different host from the Raft address.
         """
         self._logged_up: bool | None = None
         """Whether the last log message said that reports arrive. None before the first message."""
@@ -181,9 +182,9 @@ class ReportFetcher(FetchLoop):
         return _HEADERS | {name: value for name, value in optional.items() if value}
 
     def _question(self) -> OutgoingRequest | None:
-        """Return the signed request, or None without a secret.
+        """Return a request that is signed with the shared secret, or else with the operators' token.
 
-        The operators' token replaces a missing secret.
+        Return None if the sidecar has neither.
         """
         token = self._callbacks.token()
         known: Secrets = () if token is None else (token,)
@@ -250,7 +251,10 @@ async def _unnamed_node(response: aiohttp.ClientResponse, question: OutgoingRequ
 
 
 def _date(response: aiohttp.ClientResponse) -> float | None:
-    """Return the Unix time of a response. Its header has whole seconds: return the middle of that second."""
+    """Return the Unix time of a response.
+
+    The ``Date`` header has only whole seconds, so the result is the middle of that second.
+    """
     try:
         return parsedate_to_datetime(response.headers["Date"]).timestamp() + 0.5
     except (KeyError, ValueError, TypeError, OverflowError):

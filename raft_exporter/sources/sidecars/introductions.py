@@ -24,7 +24,10 @@ from raft_exporter.runtime.this_host import is_this_host
 HEADER: Final = "Raft-Member"
 
 _VALID: Final = 15.0
-"""Seconds for which a header's ``down`` and ``muted`` apply, and headers about other members are ignored."""
+"""Seconds for which a received header stays valid.
+
+During that time, its ``down`` and ``muted`` apply, and headers that name a different member are ignored.
+"""
 _MAX_TEXT: Final = 256
 
 
@@ -56,7 +59,7 @@ class Introductions:
     def take(self, header: str, now: float) -> None:
         """Use a header, unless it is invalid or names another host.
 
-        That happens if a new pod gets the IP address that another member had.
+        A header names another host if this is a new pod with the IP address that another member had.
         """
         fields = dict(parse_qsl(header))
         peer, name, address = texts = [fields.get(key, "") for key in ("id", "name", "address")]

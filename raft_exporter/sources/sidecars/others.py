@@ -55,7 +55,8 @@ class OtherSidecars:
     """Fetches the reports of the other sidecars, and creates the report of this one.
 
     ``take`` receives the evidence, ``overrides`` the overrides of another sidecar. Overrides are exchanged
-    only if there is a long enough operators' ``token``. It or the shared secret authenticates them.
+    only if there is a long enough operators' ``token``. That token or the shared secret authenticates the
+    overrides.
     """
 
     def __init__(
@@ -78,7 +79,7 @@ class OtherSidecars:
         self.report_gap = 0.0
         """The minimum seconds between two reports that this sidecar creates.
 
-        0 unless the cluster is large.
+        It is 0 unless the cluster has ten or more members.
         """
         self.clocks: dict[str, float] = {}
         """The seconds by which the clock of each member's sidecar is ahead of the clock of this one."""
@@ -86,7 +87,10 @@ class OtherSidecars:
             state.inputs.rejected[SOURCE, reason] = 0
 
     def apply(self, config: ReportsConfig, trust: ReportTrust) -> None:
-        """Use another configuration and its credentials. Fetchers that it does not change continue."""
+        """Use a new configuration and its credentials.
+
+        A fetcher is replaced only if its URL or its credentials have changed.
+        """
         self._config, self.trust = config, trust
 
     def update(self, now: float) -> None:
@@ -151,7 +155,8 @@ class OtherSidecars:
         members = {peer: member.server.address for peer, member in self._state.members.items()}
         node = self._state.node
         # Service discovery must keep listing this sidecar at its real host, even if the Raft configuration
-        # has moved the node's id elsewhere. Otherwise, Prometheus would lose the only sidecar that sees that.
+        # has moved the node's id elsewhere. Otherwise, Prometheus would stop scraping the only sidecar that
+        # sees this conflict.
         if node.id in members and node.left_address:
             members[node.id] = node.left_address
         return sidecar_places(self._config, members)

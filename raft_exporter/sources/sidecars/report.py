@@ -67,7 +67,7 @@ class _Version(Struct):
 
 
 class _Log(Struct, rename={"age": "age_seconds"}):
-    # The fields have the names of those of ReportedLog.
+    # The fields must have the same names as in ReportedLog, because the two are converted by name.
     index: _Count
     age: _Age
     term: _Count | None = None
@@ -120,7 +120,7 @@ _SECONDS: Final = {
 
 
 class _Member(Struct, rename={"peer": "id", **_SECONDS}):
-    # The fields have the names of those of ReportedMember.
+    # The fields must have the same names as in ReportedMember, because the two are converted by name.
     peer: _Id
     silence: _Age
     heartbeat: _Age | None = None
@@ -187,7 +187,7 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
 
 
 class _WriteProbe(Struct, rename={"lasted": "lasted_seconds", "worked": "worked_seconds"}):
-    # The fields have the names of those of WriteProbeState.
+    # The fields must have the same names as in WriteProbeState, because the two are converted by name.
     result: WriteResult
     lasted: _Age = 0.0
     worked: _Age | None = None
@@ -203,7 +203,7 @@ class _Assessment(
         "restart_time": "restart_time_seconds",
     },
 ):
-    # The fields have the names of those of Assessment.
+    # The fields must have the same names as in Assessment, because the two are converted by name.
     leader: _Address = ""
     voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
     confirming: _Keys = []
@@ -304,9 +304,9 @@ def encode(
 ) -> bytes:
     """Encode a report of the sidecar of ``node``.
 
-    It has the overrides only if there is an operators' ``token`` to authenticate them. A member with an
-    invalid id is omitted. So is a configuration that has such a member, since without it the configuration
-    would be wrong.
+    The report has the overrides only if there is an operators' ``token`` to authenticate them. A member with
+    an invalid id is omitted. If the Raft configuration has such a member, the whole configuration is omitted,
+    because it would be wrong without that member.
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
     members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, _MAX_ID)]
@@ -357,9 +357,9 @@ def encode(
 def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: bool = False) -> Message:
     """Decode a report that arrived at the Unix time ``wall``. ReportError if it is not valid.
 
-    ``proved``: the sidecar has authenticated this response. Otherwise, the operators' ``token`` must
-    authenticate the overrides. Without a token, there are none. An invalid override does not affect the
-    others.
+    Without the operators' ``token``, the report's overrides are ignored. With it, they are accepted if the
+    whole response is authenticated (``proved``), or if the token authenticates them. An invalid override does
+    not affect the other overrides.
     """
     if len(body) > MAX_BODY:
         raise ReportError("too_large", f"expected at most {MAX_BODY} bytes, got {len(body)} or more")

@@ -36,8 +36,9 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     def as_report(self, peer: str) -> OtherReport:
         """Return this answer as evidence about which server runs at the address of the member ``peer``.
 
-        It is judged like a report. So another cluster id counts only if the server advertises that member's
-        Raft address. A pod of another cluster that has merely got the same IP address does not.
+        The answer is judged like a report: a different cluster id counts only if the server advertises that
+        member's Raft address. So a pod of another cluster that has merely got the same IP address does not
+        count.
         """
         return OtherReport(peer, Report(peer, (), address=self.address, cluster_id=self.cluster_id))
 

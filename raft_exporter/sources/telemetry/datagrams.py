@@ -48,7 +48,8 @@ class Relay:
         if sock.family != socket.AF_UNIX:
             sock.connect(to)
         else:
-            # Without a connection, a new socket at the same path also gets the packets.
+            # A Unix socket is not connected, so that the packets still arrive after the receiver has created
+            # its socket again at the same path.
             self._send = lambda data: sock.sendto(data, to)
 
     def send(self, data: bytes) -> bool:

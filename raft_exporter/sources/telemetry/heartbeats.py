@@ -43,16 +43,16 @@ _LEADER_HEARTBEATS: Final = 3
 Fewer prove nothing: a former leader that comes back sends one or two heartbeats to its successor.
 """
 _OLD_HEARTBEAT_SECONDS: Final = 1.0
-"""Seconds for which a new candidate's received heartbeats do not make it a follower.
+"""Seconds after the node became a candidate in which a received heartbeat does not make it a follower.
 
-They can still be from the previous term, for example after a pause of the process.
+Such a heartbeat can still be from the previous term, for example after a pause of the process.
 """
 _MAX_CHANGES: Final = 16
 """The most role changes that are kept between two updates. If there are more, the latest ones are kept."""
 
 
 class Form(Enum):
-    """How a telemetry sink spells a peer's id. The value has the characters that it replaces with ``_``."""
+    """How a telemetry sink spells a peer's id. Each value lists the characters that become ``_``."""
 
     EXACT = ""
     STATSD = ": "
@@ -97,10 +97,7 @@ class Telemetry:
         self._role = Role.UNKNOWN
         self._role_at = NEVER
         self._entered = False
-        """Whether a state metric of the node has reported the role.
-
-        Otherwise, it is inferred from heartbeats.
-        """
+        """Whether a state metric has reported the role. If not, the role is inferred from heartbeats."""
         self._contradictions = 0
         """The number of successive heartbeats that contradict the role."""
         self._changes: deque[tuple[Role, float]] = deque(maxlen=_MAX_CHANGES)
@@ -161,7 +158,7 @@ class Telemetry:
         self._changes.append((role, at))
 
     def heard(self, at: float) -> None:
-        """Record that a Raft metric has arrived. If none had for 10 s, the earlier role no longer counts."""
+        """Record that a Raft metric has arrived. After a gap of over 10 s, the role is unknown again."""
         if at - self.heard_at > _ROLE_EXPIRY:
             self._set_role(Role.UNKNOWN, at, entered=False)
         self.heard_at = max(self.heard_at, at)
@@ -236,8 +233,8 @@ class Telemetry:
     def _prove_leader(self, count: int, at: float) -> None:
         """Infer from ``count`` answered heartbeats that the node leads. Only a leader sends heartbeats.
 
-        A leader that has just stepped down can still get one answer from each peer. So a different known role
-        changes only after more answers than there are members.
+        A leader that has just stepped down can still get one answer from each peer. So a node that is known
+        to have another role counts as the leader only after more answers than there are members.
         """
         if self._role is Role.LEADER:
             self._role_at, self._contradictions = at, 0

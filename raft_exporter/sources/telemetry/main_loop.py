@@ -1,8 +1,8 @@
 """Finds out from telemetry when the main loop of Raft last worked.
 
-While it hangs, heartbeats and most other metrics continue. Only the main loop moves two of them:
-``raft.thread.main.saturation``, at most once per second, and ``raft.leader.lastContact``, at least once per
-LeaderLeaseTimeout.
+While the main loop hangs, heartbeats and most other metrics continue. But two metrics get samples only from
+the main loop: ``raft.thread.main.saturation``, at most once per second, and ``raft.leader.lastContact``, at
+least once per LeaderLeaseTimeout.
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.sources.telemetry.prometheus_parser import samples, suffix
 
 _BETWEEN: Final = 0.5
-"""Seconds after the start of a snapshot within which a saturation sample can still be from before it.
+"""Seconds after the start of a snapshot's installation in which a saturation sample does not show its end.
 
-This is less than the shortest time between two such samples, which is one second.
+Such a sample can have been taken before the start. The value is less than the shortest time between two such
+samples, which is one second.
 """
 _SHORT_SNAPSHOT: Final = 2.0
 """Seconds for which a snapshot must last before the node is reported as installing it.
@@ -55,8 +56,8 @@ class MainLoop:
         self.at = NEVER
         """When the main loop last proved that it works. NEVER until the node has reported its saturation.
 
-        Old versions of hashicorp/raft do not report that. Their only other sign, ``lastContact``, stops when
-        the leader steps down, which would look like a hang.
+        Old versions of hashicorp/raft do not report the saturation. Their only other sign, ``lastContact``,
+        stops when the leader steps down, which would look like a hang.
         """
         self._snapshot_at = NEVER
 

@@ -14,7 +14,7 @@ _SYSTEM_OF_PREFIX: Final[Mapping[bytes, str]] = {
     b"openbao": "vault",
     b"dkron": "dkron",
 }
-"""The system that uses each metric prefix by default. Any other prefix can be the user's own, and is kept."""
+"""The system that uses each metric prefix by default. Lines with any other prefix are kept."""
 
 
 def without_other_systems(data: bytes, system: str) -> tuple[bytes, list[str]]:

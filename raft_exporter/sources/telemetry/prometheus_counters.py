@@ -23,8 +23,8 @@ _MAX_SERIES: Final = 4 * MAX_LINES
 class Counters:
     """Compares the counters of each scrape with the previous one, and passes the changes to ``telemetry``.
 
-    A lower value means that the process restarted and the counter began at 0. So does a new series, except in
-    the first scrape. A series that is missing has expired: its last value is kept.
+    A lower value means that the process restarted and the counter began at 0. A new series has begun at 0
+    too, unless this is the first scrape. A series that is missing has expired: its last value is kept.
     """
 
     def __init__(self, telemetry: Telemetry) -> None:
@@ -60,7 +60,7 @@ class Counters:
             if entered:
                 self._telemetry.state(_current(entered), at)
             if any(received.values()):
-                if entered == {Role.CANDIDATE, Role.FOLLOWER}:  # it has lost the election
+                if entered == {Role.CANDIDATE, Role.FOLLOWER}:  # the node has lost the election
                     self._telemetry.state(Role.FOLLOWER, at)
                 self._telemetry.leader_heard(at)
             increases = received | {key: count for key, (count, _) in answered.items()}
@@ -111,9 +111,9 @@ def _increase(known: Mapping[Series, int], series: Series, count: int) -> int:
 def _current(entered: Collection[Role]) -> Role:
     """Return the current state, given the states that the node entered since the last scrape.
 
-    A follower becomes candidate, a candidate becomes leader or follower, a leader becomes follower. If the
-    order is ambiguous, this returns follower: with a wrong leader, all its peers would look silent. The next
-    heartbeat corrects it.
+    A follower becomes candidate, a candidate becomes leader or follower, a leader becomes follower. A node
+    that was leader and follower in an unknown order counts as a follower. If it wrongly counted as the
+    leader, all its peers would look silent. The next heartbeats correct a wrong guess.
     """
     if Role.LEADER in entered:
         return Role.FOLLOWER if Role.FOLLOWER in entered else Role.LEADER

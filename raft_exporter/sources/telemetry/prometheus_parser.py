@@ -1,7 +1,8 @@
 """Parser for the Raft metrics of a go-metrics Prometheus endpoint (text format 0.0.4).
 
-The name of a metric is ``[<prefix>_]raft_<name>``. The prefix is the name of the service, for gauges also the
-host. The parser reads only the lines with the names that it needs, so that a large response costs little.
+The name of a metric is ``[<prefix>_]raft_<name>``. The prefix is the name of the service. In a gauge, it can
+also contain the host name. The parser reads only the lines with the names that it needs, so that a large
+response costs little.
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from raft_exporter.cluster.evidence import Role
 from raft_exporter.runtime.text import is_text
 
 MAX_LINES: Final = 4096
-"""The maximum number of lines to read. 256 peers need fewer, in both forms, with quantiles and comments."""
+"""The maximum number of lines to read.
+
+That is enough for 256 peers, each with a labelled and a legacy series, quantiles and comments.
+"""
 REASONS: Final = ("malformed", "too_many")
 """The reasons to reject a line."""
 
@@ -39,7 +43,7 @@ _RAFT: Final = re.compile(
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
 _LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?>(?:[^\"\\]|\\.)*)\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.
-# Groups are atomic instead, because Python 3.11.2 matches a possessive group incorrectly.
+# Groups are atomic and not possessive, because Python 3.11.2 matches a possessive group incorrectly.
 _SAMPLE: Final = re.compile(
     rb"(?P<name>[^ \t{}\"#=,]++)[ \t]*+"
     rb"(?:\{(?P<labels>(?>" + _LABEL + rb"(?:," + _LABEL + rb")*(?:,[ \t]*+)?)?)\})?"
@@ -189,7 +193,9 @@ def _lines(body: bytes, names: re.Pattern[bytes]) -> Iterator[bytes]:
         begin = body.rfind(b"\n", 0, match.start()) + 1
         end = body.find(b"\n", match.end())
         if end < 0:
-            yield b"{"  # A line without a newline is truncated, and possibly its number. This is never valid.
+            # A last line without a newline is truncated, so its value may be cut off too. Yield a text that
+            # is never valid in its place.
+            yield b"{"
             return
         yield body[begin:end].strip()
 
@@ -230,6 +236,9 @@ def _id(text: str) -> str:
 
 
 def _seconds(name: bytes, total: float | None) -> float | None:
-    """Convert milliseconds. Weaviate has the type in the name, and the times in seconds."""
+    """Convert a timer's sum from milliseconds to seconds. Return None if the sum is missing or invalid.
+
+    Weaviate's timers, whose names contain ``timer_raft_``, are already in seconds.
+    """
     unit = 1 if b"timer_raft_" in name else 1000
     return total / unit if total is not None and 0 <= total < math.inf else None

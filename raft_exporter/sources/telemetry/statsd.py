@@ -32,7 +32,7 @@ _BATCH: Final = 64
 _PAUSE: Final = 0.1
 """The longest time, in seconds, for which a busy node's packets wait to be read together.
 
-The node's statsd sink buffers them for just as long.
+The node's statsd sink buffers its metrics for the same time.
 """
 _BUSY: Final = 0.02
 """A node counts as busy if its packets are, on average, less than this many seconds apart."""

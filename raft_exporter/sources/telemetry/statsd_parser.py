@@ -40,7 +40,10 @@ _ROLES: Final = {
     b"raft.transition.leader_lease_timeout": Role.FOLLOWER,
 }
 _MAX_NAME: Final = 512
-"""The maximum length of the text before or after a name: an id has up to 256 characters, a host too."""
+"""The maximum length of the text before or after a metric's name.
+
+That text can have a peer's id and a host name, each with up to 256 characters.
+"""
 _FLUSH: Final = 0.25
 """The longest time in seconds between two packets of the statsd sink. It flushes every 100 ms."""
 _MAX_DIFFERENCE: Final = 0.010
@@ -105,7 +108,7 @@ class Packet(Struct, frozen=True):
 class Deduplicator:
     """Returns each heartbeat once, although hashicorp/raft emits it twice: with a peer label, and without.
 
-    With dogstatsd, the first line has a tag, so only tagged lines count.
+    With dogstatsd, only the first of the two lines has a tag, so the untagged lines are dropped.
 
     The plain statsd sink writes both lines in the same way. The second one follows the first with a slightly
     higher value, possibly in the next packet. But with NoLegacyTelemetry, there is no second line, and two
@@ -142,7 +145,8 @@ class Deduplicator:
                 untagged.setdefault(heartbeat.peer.removesuffix(self._host), []).append(heartbeat.seconds)
         for peer, values in untagged.items():
             unique += [Heartbeat(peer, seconds) for seconds in self._without_pairs(peer, values, at)]
-        # Once per packet at most: after a lost packet, the lines of all peers are single.
+        # Lower the score at most once per packet, because one lost packet leaves a line of every peer without
+        # its duplicate.
         if self._found_single:
             self._rate(-_SINGLE)
             self._found_single = False

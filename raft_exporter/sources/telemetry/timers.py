@@ -45,8 +45,8 @@ _BY_PROMETHEUS_NAME: Final = {name.replace(b".", b"_"): timer for name, timer in
 class Percentiles:
     """The 99th percentile of each timer.
 
-    With statsd, it is calculated from the latest samples. With Prometheus metrics, the node has calculated
-    it.
+    With statsd, it is calculated from the latest samples. With Prometheus metrics, it is read from the node's
+    own quantile.
     """
 
     def __init__(self) -> None:
@@ -88,7 +88,7 @@ def in_response(body: bytes) -> Totals:
     found: dict[tuple[bytes, bytes], float] = {}
     for prefix, name, part, value in _PROMETHEUS.findall(body):
         try:
-            # Weaviate has the type in the name, and the times in seconds.
+            # Weaviate's timers have the prefix timer_, and are in seconds instead of milliseconds.
             found[name, part] = float(value) * (1000 if prefix and part == b"sum" else 1)
         except ValueError:
             continue
@@ -100,7 +100,10 @@ def in_response(body: bytes) -> Totals:
 
 
 def increase(before: Mapping[Timer, tuple[int, float]], after: Totals) -> Totals:
-    """Return the samples between two responses. A lower number means that the process restarted."""
+    """Return the number and the sum of the samples that each timer has gained between two responses.
+
+    If a count has decreased, the process has restarted, and all its samples are new.
+    """
     grown: Totals = {}
     for timer, (count, total) in after.items():
         known, sum_before = before.get(timer, (0, 0.0))
