@@ -83,7 +83,8 @@ def _ignore(_: str) -> None:
 def load(path: Path, warn: Callable[[str], None] = _ignore) -> Config:
     """Read a configuration file. ``warn`` receives one line for each key without effect.
 
-    Relative paths are relative to the file, or to the working directory if the file exists only there.
+    A relative path in the configuration is resolved against the configuration file's folder. If the named
+    file exists only in the working directory, that file is used instead.
     """
     config = parse(read_text(path, Faults(str(path))), str(path), warn)
     return _with_paths(config, path.absolute().parent)
@@ -108,8 +109,8 @@ def parse(text: str, source: str, warn: Callable[[str], None] = _ignore) -> Conf
 def _with_paths(struct: _S, folder: Path) -> _S:
     """Return a section of the configuration with its relative paths resolved against ``folder``.
 
-    A path stays relative if the file exists only in the working directory. So does a ``token_file`` that does
-    not exist in ``folder``.
+    A path stays relative if the file exists only in the working directory. A ``token_file`` also stays
+    relative if it does not exist in ``folder``.
     """
     changes: dict[str, object] = {}
     for field in fields_of(type(struct)):
@@ -118,7 +119,8 @@ def _with_paths(struct: _S, folder: Path) -> _S:
             changes[field.name] = _with_paths(value, folder)
         elif isinstance(value, str) and any(each in (FILE, DIRECTORY) for each in unwrap(field.type)[1]):
             path = str(folder / value)
-            # Messages hide a relative path, because it may be a secret in the place of its file.
+            # A missing token_file stays relative, because messages hide relative paths. The user may have
+            # entered the secret itself in place of its file.
             if os.path.exists(path) or not (field.name == "token_file" or os.path.exists(value)):
                 changes[field.name] = path
     return replace(struct, **changes)
@@ -152,7 +154,7 @@ def _own_peer(config: Config) -> PeerConfig | None:
 
 
 def check(config: Config, source: str) -> None:
-    """Check a configuration to which flags have been added."""
+    """Validate a configuration after command-line flags have changed it. ConfigError if it is not valid."""
     faults = Faults(source)
     _check(config, faults)
     faults.raise_any()
@@ -160,7 +162,7 @@ def check(config: Config, source: str) -> None:
 
 def parse_peer(text: str) -> PeerConfig:
     """Parse a ``--peer`` flag: ``n2=10.0.0.2:7000`` or ``n2=10.0.0.2:7000,nonvoter``."""
-    # The last '=', because an id may contain one.
+    # Split at the last '=', because an id may contain one.
     peer_id, equals, rest = text.rpartition("=")
     address, comma, suffrage = rest.partition(",")
     if not equals or (comma and suffrage not in {"voter", "nonvoter"}) or _ANOTHER_PEER.search(peer_id):

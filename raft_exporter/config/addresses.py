@@ -1,4 +1,4 @@
-"""The notations of hosts, addresses and sockets."""
+"""Parses and checks the hosts, addresses and socket paths in the configuration."""
 
 from __future__ import annotations
 

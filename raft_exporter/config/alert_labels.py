@@ -17,7 +17,7 @@ LINK: Final = "an http or https URL such as 'https://example.org/path', without 
 
 _NAME: Final = re.compile(r"(?!__)[a-zA-Z_][a-zA-Z0-9_]*")
 _SAFE: Final = ":/%+=,@[]?&();!*"
-"""The characters that are not percent-encoded in a link. They mean nothing to templates, JSON or Grafana."""
+"""The characters that a link keeps unencoded. They have no special meaning in templates, JSON or Grafana."""
 _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity", "state", "term"}
 """The labels that distinguish the alerts of one cluster."""
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}

@@ -1,4 +1,4 @@
-"""The notation of durations."""
+"""Parses and formats the durations in the configuration, such as ``1m30s``."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _UNITS = {
     "s": Fraction(1),
     "ms": Fraction(1, 1000),
 }
-# Nine digits are 31 years in seconds. The limit prevents huge numbers.
+# A number has at most nine digits, to prevent huge values. In seconds, that still allows 31 years.
 _DURATION = re.compile("".join(rf"(?:([0-9]{{1,9}}(?:\.[0-9]{{1,9}})?){unit})?" for unit in _UNITS))
 
 
@@ -34,7 +34,7 @@ def parse_duration(text: str) -> float:
 
 
 def format_duration(seconds: float) -> str:
-    """Format seconds for ``parse_duration``. Whole milliseconds are exact."""
+    """Format seconds as a text that ``parse_duration`` reads. Whole milliseconds are not rounded."""
     if not 0 <= seconds < 1e9:
         return f"{seconds:g}s"
     rest, text = Fraction(round(seconds * 1000), 1000), ""

@@ -13,7 +13,7 @@ from raft_exporter.runtime.secret import place
 
 
 def unreadable_files(section: Struct, prefix: str = "") -> Iterator[tuple[str, str]]:
-    """Yield the key of each configured file that can't be opened, with a text that has its path and why."""
+    """Yield the key of each configured file that can't be opened, and a text with its path and the reason."""
     for field in fields_of(type(section)):
         key, value = f"{prefix}{field.name}", getattr(section, field.name)
         if isinstance(value, Struct):

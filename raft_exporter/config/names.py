@@ -1,4 +1,4 @@
-"""The notations of ids, names and paths: of files, of JSON fields, and of gauges."""
+"""Parses and checks the server ids, names, file paths, JSON paths and gauges in the configuration."""
 
 from __future__ import annotations
 

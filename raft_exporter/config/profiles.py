@@ -1,7 +1,7 @@
 """Reads the profile of each system from ``profiles.yml``.
 
-A profile has the system's traits, and its own words for the steps in notifications. With it, ``health`` can
-name a system's commands without knowing any system.
+A profile has the system's traits, and its wording for the instructions in notifications, such as how to start
+a server. So ``health`` can name a system's commands without any code for that system.
 """
 
 from __future__ import annotations

@@ -111,7 +111,7 @@ class Reloader:
         while True:
             await asyncio.sleep(_CHECK_SECONDS)
             try:
-                # Not under the lock: a disk that hangs must not block a reload.
+                # Check the files without holding the lock, so that a hung disk does not block a reload.
                 if await asyncio.to_thread(changed):
                     async with self._lock:
                         await apply(self._config)

@@ -24,7 +24,10 @@ from raft_exporter.runtime.unix_socket import SOCKET
 DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
 DEFAULT_LISTEN = ":19641"
 EARLIER_LISTEN = ":9641"
-"""The default address of the first release. Scrape jobs, probes and ``reports.url`` from then use it."""
+"""The default address of the first release.
+
+Scrape jobs, probes and ``reports.url`` settings that were written for that release still use it.
+"""
 _CHECK: Final = "the name of a health check or of its alert"
 
 
@@ -75,7 +78,7 @@ Link: TypeAlias = Annotated[str, Notation(alert_labels.LINK, alert_labels.parse_
 System: TypeAlias = Literal["vault", "nomad", "consul", "rqlite"]
 """The supported systems, in the order of detection. To add one, see ``sources/node_api/registry.py``.
 
-OpenBao counts as Vault. Nomad comes before Consul, since it also has the path that identifies Consul.
+OpenBao counts as Vault. Nomad comes before Consul, since Nomad also answers the path that identifies Consul.
 """
 ApiKind: TypeAlias = Literal[System, "json", "prometheus"]
 HAS_WRITE_PROBE: Final = frozenset({"vault", "openbao", "consul", "nomad"})

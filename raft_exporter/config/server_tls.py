@@ -121,7 +121,8 @@ class TlsServerConfig(Struct, frozen=True):
 def server_context(tls: TlsServerConfig, folder: Path, path: str, faults: Faults) -> ssl.SSLContext:
     """Create the TLS context of the server. It is only usable if ``faults`` is empty afterwards.
 
-    Relative paths are relative to ``folder``. ``path`` is the key of ``tls``.
+    Relative paths are relative to ``folder``. ``path`` is the key of the section ``tls`` in the file, for
+    error messages.
     """
     certificate = _pem(tls.cert, tls.cert_file, folder, f"{path}.cert", faults)
     inline = None if tls.key is None else tls.key.reveal()
@@ -144,7 +145,7 @@ def server_context(tls: TlsServerConfig, folder: Path, path: str, faults: Faults
 
 
 class _Pem(Struct, frozen=True):
-    """PEM data, and the key that it comes from."""
+    """PEM data. ``path`` is the configuration key that it comes from, for error messages."""
 
     content: bytes
     path: str
@@ -200,11 +201,13 @@ def _restrict(context: ssl.SSLContext, tls: TlsServerConfig, path: str, faults: 
         faults.add(f"{path}.cipher_suites", "expected a suite of TLS 1.2 too, or min_version TLS13")
     if not tls.prefer_server_cipher_suites:
         context.options &= ~ssl.OP_CIPHER_SERVER_PREFERENCE
-    if len(tls.curve_preferences) == 1:  # Python can't select several, but its defaults are all secure
+    # Python can select only one curve. If several are listed, its default curves apply, which are all secure.
+    if len(tls.curve_preferences) == 1:
         (curve,) = tls.curve_preferences
         try:
             context.set_ecdh_curve(_CURVES[curve])
-        except (ssl.SSLError, ValueError):  # X25519 with the Python of Debian 12, or in FIPS mode
+        # The Python of Debian 12 can't select X25519, and neither can one in FIPS mode.
+        except (ssl.SSLError, ValueError):
             faults.add(
                 f"{path}.curve_preferences", f"expected another curve: this Python can't select {curve}"
             )
@@ -248,7 +251,7 @@ def _words(error: OSError) -> str:
 @contextmanager
 def _as_file(content: bytes) -> Iterator[str]:
     """Write ``content`` to a file in memory, because OpenSSL can only load files. Yield its path."""
-    # The Python of the packages lacks os.memfd_create, because it is built for an older glibc.
+    # The Python in the release packages lacks os.memfd_create, because it is built for an older glibc.
     descriptor = ctypes.CDLL(None, use_errno=True).memfd_create(b"tls", _MFD_CLOEXEC)
     if descriptor < 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

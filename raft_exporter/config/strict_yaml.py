@@ -4,8 +4,9 @@ Anchors, aliases, tags, duplicate keys, more than one document and deep nesting 
 PyYAML's parse events instead of its constructors, because these ignore duplicate keys and expand aliases,
 which can fill the memory.
 
-The type hints of a struct define its keys, and how their values are read, so that ``007`` is an id, but a
-number elsewhere. A Notation reads a text, and a ``msgspec.Meta`` contains the description and the limits.
+The type hints of a struct define its keys, and how their values are read. For example, ``007`` stays a text
+in a field for an id, but becomes a number in a numeric field. A Notation reads a text, and a ``msgspec.Meta``
+contains the description and the limits.
 """
 
 from __future__ import annotations
@@ -150,8 +151,8 @@ def read_tree(text: str, faults: Faults) -> Tree:
 def to_struct(tree: Tree, cls: type[S], path: str, faults: Faults) -> S:
     """Create a struct from a mapping.
 
-    A key without a value counts as missing. The default replaces an invalid value, or ``""`` if the key is
-    required, so that further checks can still run.
+    A key without a value counts as missing. An invalid value is replaced by the key's default, so that
+    further checks can still run. A required key has no default, and gets ``""``.
     """
     given = tree if isinstance(tree, dict) else {}
     whole = tree is None or isinstance(tree, dict)
@@ -315,7 +316,7 @@ def _value(value: Tree, hint: Any, path: str, faults: Faults) -> object:
 
 
 def _scalar(text: str, base: Any) -> object:
-    """Convert a text to a flag, a number or one of some words. Return None if it is invalid."""
+    """Convert a text to a boolean, a number or a ``Literal`` value. Return None if it is invalid."""
     if base is bool:
         return _BOOL.get(text)
     if base in _NUMBERS:

@@ -1,4 +1,4 @@
-"""The notations of the URLs of nodes and sidecars."""
+"""Parses and checks the URLs of nodes and sidecars in the configuration."""
 
 from __future__ import annotations
 

@@ -37,7 +37,10 @@ from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.watched_files import FileState, state_of
 
 MAX_COST: Final = 18
-"""The highest bcrypt cost. The first comparison then takes 15 seconds. Each step doubles the time."""
+"""The highest bcrypt cost that a password hash may have.
+
+At this cost, the first check of a password takes 15 seconds. Each further step of the cost doubles that time.
+"""
 
 _HASH: Final = re.compile(r"(?P<salt>\$2[aby]\$(?P<cost>[0-9]{2})\$[./A-Za-z0-9]{22})[./A-Za-z0-9]{31}")
 _SECRET_KEYS: Final = re.compile(r"|basic_auth_users.*|tls_server_config(\.(cert|key|client_ca))?", re.DOTALL)
@@ -85,7 +88,10 @@ class WebFile(Struct, frozen=True):
     tls_server_config: TlsServerConfig = TlsServerConfig()
     http_server_config: HttpServerConfig = HttpServerConfig()
     basic_auth_users: None = None
-    """Only declares the key. ``_users`` reads this section, because its keys are user names."""
+    """A placeholder that declares the key.
+
+    ``_users`` reads this section separately, because its keys are user names.
+    """
     rate_limit: RateLimitConfig = RateLimitConfig()
 
 
@@ -97,9 +103,9 @@ class WebSettings:
     """The TLS context of the server, or None without TLS."""
     requires_certificate: bool = False
     allowed_sans: frozenset[str] | None = None
-    """The Subject Alternative Names of which a client certificate must have one, normalized by ``san``.
+    """The allowed Subject Alternative Names, normalized by ``san``.
 
-    None allows any name.
+    A client certificate must have at least one of them. None allows any name.
     """
     users: Mapping[str, bytes] = field(default_factory=dict, repr=False)
     """The bcrypt hash of the password of each user."""

@@ -30,7 +30,7 @@ class WriteSpan(Struct, frozen=True):
 
 
 class Mark(Struct, frozen=True):
-    """What happened at the Unix time ``at``."""
+    """A marker on the chart at the Unix time ``at``, such as the start of a fault or its detection."""
 
     at: float
     kind: Literal["fault", "detected", "paged", "healed"]
@@ -60,7 +60,10 @@ def pages(notices: Iterable[Notice]) -> Iterator[Mark]:
 
 
 def _spans(writes: Sequence[Write], start: float) -> tuple[WriteSpan, ...]:
-    """Merge the writes. A span begins where the one before it ends, because the client pauses in between."""
+    """Merge consecutive writes with the same result into spans.
+
+    Each span begins where the previous one ends, so that the client's pauses leave no gaps in the chart.
+    """
     spans: list[WriteSpan] = []
     for write in writes:
         if spans and spans[-1].committed == write.committed:

@@ -1,4 +1,4 @@
-"""Raft nodes and their sidecars as processes on loopback."""
+"""Runs Raft nodes and their sidecars as child processes on loopback addresses."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ SUCCESS: Final = range(200, 300)
 """The HTTP status codes of a request that succeeded."""
 
 TOKEN: Final = "token-of-the-demo"  # noqa: S105 - not a secret
-"""The token for changes on these sidecars."""
+"""The operators' token of the demo's sidecars, which authorizes changes such as overrides."""
 
 
 def find_go() -> str | None:
@@ -61,7 +61,7 @@ def raftnode() -> Path:
 def until(what: str, ask: Callable[[], _T | None], within: float = 30.0) -> _T:
     """Call ``ask`` until it returns a true value, and return that; DemoError after ``within`` seconds.
 
-    The pauses grow with the time, so that a long wait leaves the CPU to the processes.
+    The pauses between the calls grow, so that a long wait takes little CPU time from the child processes.
     """
     began = time.monotonic()
     while not (answer := ask()):
@@ -154,7 +154,7 @@ class ProcessGroup(ABC):
     def stop(self) -> None:
         """Stop all processes."""
         for process in self.processes:
-            if process.running:  # a leader does not end while it waits for a frozen follower
+            if process.running:  # thaw all first: a leader can't stop while it waits for a frozen follower
                 process.thaw()
         for process in self.processes:
             process.stop()
@@ -388,7 +388,11 @@ class DemoNode(RaftNode):
         return self.status("PUT", f"/kv/{key}", timeout, data=value) in SUCCESS
 
     def fault(self, target: str, mode: str, ms: int = 0) -> None:
-        """Change the ``log`` or ``fsm``: ``stall`` or ``release`` it, or delay it (``slow``) by ``ms``."""
+        """Inject or end a fault in the node's log store or state machine.
+
+        ``target`` is ``log`` or ``fsm``. ``mode`` is ``stall``, ``release``, or ``slow`` for a delay of
+        ``ms`` milliseconds.
+        """
         self.call_url(
             "POST", f"http://{self.fault_address}/fault", {"target": target, "mode": mode, "ms": ms}, 5.0
         )
@@ -404,7 +408,8 @@ class DemoCluster(RaftCluster[DemoNode]):
         peers = [f"-peer={each}={_HOST}:{place[0]}" for each, place in ports.items()]
         for each, place in ports.items():
             stream = f"unix:{home / each}.sock"
-            # A node that lost its log could vote for a candidate without the committed entries.
+            # Keep the log on disk. A restarted node that has lost its log could vote for a candidate that
+            # lacks committed entries.
             store = ["-store", "bolt", "-data", str(home / each)]
             flags = ["-bootstrap", *peers, *store, "-observer", stream, "-cut", str(self.cut_file(each))]
             self.nodes[each] = DemoNode(each, place, flags, home)

@@ -15,7 +15,7 @@ from raft_exporter.runtime.errors import DemoError
 
 
 class Action(Struct, frozen=True):
-    """What the user can do with a node: what happens, and what the sidecars then report."""
+    """The texts for one command of the demo, such as ``kill``: what it does, and what the sidecars report."""
 
     label: str
     result: str
@@ -57,7 +57,7 @@ ACTIONS: Final = {
         "All sidecars soon report it as online. Its alerts end some minutes later.",
     ),
 }
-"""The commands, and the buttons of the page."""
+"""The commands that the user can type, by name. Each is also a button on the demo's page."""
 
 DRILL: Final = "drill"
 ANSWER: Final = "answer"
@@ -199,7 +199,7 @@ class Typed:
     def __init__(self, file: IO[str] | None) -> None:
         self._descriptor = -1 if file is None else file.fileno()
         self._text = ""
-        # Reading from the terminal would stop a process in the background.
+        # A background process must not read from the terminal, because the kernel would stop it.
         self._open = file is not None and (not file.isatty() or os.tcgetpgrp(file.fileno()) == os.getpgrp())
 
     def lines(self) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager on loopback."""
+"""Runs Prometheus and Alertmanager for the demo, on loopback addresses."""
 
 from __future__ import annotations
 
@@ -30,8 +30,9 @@ Wrap = Callable[[list[str]], list[str]]
 class Watch(Struct, frozen=True):
     """Settings of Prometheus and Alertmanager.
 
-    ``targets`` are HOST:PORT by cluster; the cluster "" has no ``cluster`` label. ``interval`` is the scrape
-    and evaluation interval, and ``alertmanager`` is the text of Alertmanager's configuration.
+    ``targets`` has the HOST:PORT of each sidecar, by the name of its cluster. Targets under the name "" get
+    no ``cluster`` label. ``interval`` is the scrape and evaluation interval, and ``alertmanager`` is the text
+    of Alertmanager's configuration.
     """
 
     targets: Mapping[str, Sequence[str]]
@@ -51,8 +52,9 @@ class ActiveAlert(Struct, frozen=True):
 class DemoMonitoring(ProcessGroup):
     """Prometheus and Alertmanager; each is None if it is not installed.
 
-    ``wrap`` can change the command of each program, for example to run it in a network namespace.
-    ``alertmanager_port`` is for sidecars that must know it first. By default, it is a free port.
+    ``wrap`` can change the command of each program, for example to run it in a network namespace. Pass
+    ``alertmanager_port`` if sidecars must be configured with that port beforehand. By default, Alertmanager
+    gets a free port.
     """
 
     def __init__(self, home: Path, watch: Watch, wrap: Wrap = list, alertmanager_port: int = 0) -> None:

@@ -28,7 +28,7 @@ def install(file: Path) -> None:
 
     async def sock_connect(loop: asyncio.SelectorEventLoop, sock: socket.socket, address: Any) -> None:
         if cut(address):
-            await loop.create_future()  # until the timeout of the caller
+            await loop.create_future()  # hang until the caller's timeout
         await connect(loop, sock, address)
 
     connect: Callable[..., Coroutine[Any, Any, None]] = asyncio.SelectorEventLoop.sock_connect

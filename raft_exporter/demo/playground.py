@@ -41,7 +41,7 @@ class NodeRow(Struct, frozen=True):
 
 
 class Offer(Struct, frozen=True):
-    """The main button. Without a command, it is disabled."""
+    """The main button of the demo's page, which suggests the next command. It is disabled without one."""
 
     label: str
     command: str = ""
@@ -93,7 +93,7 @@ def best_view(views: Views) -> ClusterView | None:
 
 
 def offer(rows: Sequence[NodeRow], view: ClusterView | None, *, in_drill: bool) -> Offer:
-    """Return the next step: a fault of the leader, or the end of the present fault."""
+    """Return the main button: it reveals a drill's answer, heals all faults, or else breaks the leader."""
     if in_drill:
         return Offer("Show the answer", ANSWER)
     if any(row.fault for row in rows):
@@ -136,7 +136,7 @@ class Playground(http.server.ThreadingHTTPServer):
         super().__init__((_HOST, 0), _Handler)
         self.url = f"http://{_HOST}:{self.server_port}"
         self.files = static_files("raft_exporter.web") | static_files("raft_exporter.demo")
-        """The modules and styles of the status page, with the demo's own page in its place."""
+        """The static files: those of the status page, whose HTML page is replaced by the demo's own."""
         self.status = b""
         self._commands: SimpleQueue[str] = SimpleQueue()
 

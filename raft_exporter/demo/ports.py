@@ -1,7 +1,7 @@
 """Loopback ports that no other demo or test on this machine uses.
 
 A port is chosen long before its program binds it, and a stopped node needs its port again. So each process
-reserves a whole block of ports until it ends, by keeping the first one bound.
+reserves a whole block of ports until it ends, by keeping the block's first port bound.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _LOCK: Final = threading.Lock()
 
 
 def free_ports(count: int) -> list[int]:
-    """Return unused ports of this process's block, in turn; DemoError if there are too few."""
+    """Return the next ``count`` unused ports of this process's block; DemoError if there are too few."""
     with _LOCK:
         unused = filter(_is_unused, itertools.islice(_own_ports(), _BLOCK - 1))
         found = list(itertools.islice(unused, count))

@@ -83,7 +83,10 @@ def run_demo(
 
 
 def select_system(requested: DemoSystem | None, fault: FaultName | None) -> DemoSystem:
-    """Return the requested system, by default raftnode or else OpenBao; DemoError if it is not installed."""
+    """Return the system that the demo runs; DemoError if it is not installed.
+
+    If none is ``requested``, that is raftnode if it is available, and otherwise OpenBao.
+    """
     reason = ""
     if requested != "openbao":
         try:
@@ -112,7 +115,7 @@ def own_command() -> str:
 
 
 def _sentence(text: str) -> str:
-    """Return a line of the log as a sentence. A node id or a command at its start stays as it is."""
+    """Return a log line as a sentence, with a capital and a full stop. A leading node id keeps its case."""
     first = text[0].upper() if text.partition(" ")[0].isalpha() else text[0]
     return f"{first}{text[1:]}{'' if text.endswith('?') else '.'}"
 
@@ -192,7 +195,7 @@ class _Demo:
 
     @property
     def _links(self) -> dict[str, str]:
-        """The URLs of the monitoring, empty if it is not installed."""
+        """The URLs of Prometheus and Alertmanager. A URL is empty if its program is not installed."""
         monitoring = self._monitoring
         return {
             "Prometheus": monitoring.url if monitoring.prometheus else "",

@@ -74,7 +74,10 @@ def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Notice]
 
 
 def merge(reports: Iterable[Notice], since: float) -> list[Notice]:
-    """Return the reports from ``since`` on by time. If a source repeats its last report, only count it."""
+    """Return the notices from the time ``since`` on, in order of time.
+
+    If a source repeats its previous notice, the repetition is only counted in ``repeats``.
+    """
     merged: list[Notice] = []
     latest: dict[str, int] = {}
     for report in sorted(reports, key=lambda each: each.at):

@@ -16,7 +16,7 @@ _P = ParamSpec("_P")
 _T = TypeVar("_T")
 
 MAX_LOOKUPS: Final = 64
-"""Name lookups that run at the same time. Further lookups fail at once."""
+"""The most name lookups that may run at the same time. Further lookups fail at once."""
 
 
 class LookupThreads(ThreadPoolExecutor):

@@ -95,7 +95,7 @@ class StoreError(RaftExporterError):
 
 
 class UnusableDatabaseError(StoreError):
-    """The file is damaged, of another program or of a later version. A retry does not help."""
+    """The database is damaged, or belongs to another program or a later version. A retry does not help."""
 
 
 class SetupError(RaftExporterError):
@@ -120,7 +120,7 @@ class DemoError(RaftExporterError):
 
 def system_reason(error: OSError) -> str:
     """Return the short text of a system error, without the details that asyncio and requests add."""
-    if isinstance(error, ssl.SSLError):  # its errno is OpenSSL's
+    if isinstance(error, ssl.SSLError):  # its errno is a code of OpenSSL, not of the system
         return (error.reason or str(error)).replace("_", " ").lower()
     if error.errno is not None and error.errno > 0:
         return os.strerror(error.errno)

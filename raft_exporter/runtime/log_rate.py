@@ -35,7 +35,7 @@ class LogKey(NamedTuple):
         At the level ERROR, the key includes the exception or the error text.
         """
         level = min(max(record.levelno // 10 * 10, logging.DEBUG), logging.ERROR)
-        # asyncio adds details of the task on further lines. They are different for each task.
+        # Use only the first line, because asyncio adds further lines that differ for each task.
         text = str(record.msg).partition("\n")[0]
         fault = _fault(record) if level == logging.ERROR else ""
         return cls(record.name, level, text, fault)

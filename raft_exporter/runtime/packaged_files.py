@@ -11,10 +11,10 @@ from raft_exporter.runtime.errors import RaftExporterError, system_reason
 
 ALERT_FILE: Final = "raft.alerts.yml"
 RULE_FILES: Final = ("raft.rules.yml", ALERT_FILE)
-"""The first file has the recording rules."""
+"""The Prometheus rule files: first the recording rules, then the alert rules."""
 
 EARLIER_RULE_FILE: Final = "raft.earlier.yml"
-"""The recorded series of the first release."""
+"""The optional rule file that records the series of the first release."""
 
 DASHBOARD_FILES: Final = ("raft-fleet.json", "raft-cluster.json", "raft-node.json", "raft-exporter.json")
 PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
@@ -25,11 +25,11 @@ MANUAL_PAGES: Final = (
     *(RUNBOOK_PAGE, "alerting.md", "configuration.md", "dashboards.md", "fleet.md", "glossary.md"),
     *("installation.md", "operations.md", "systems.md"),
 )
-"""The runbook, the pages of the docs that it links to, and some that those link to."""
+"""The pages of the docs in the package: the runbook, the pages that it links to, and some further ones."""
 
 
 def rule_texts(*, earlier: bool = False) -> dict[str, str]:
-    """Return the text of each rule file by its name. ``earlier`` adds the optional one."""
+    """Return the text of each rule file by its name. ``earlier`` adds :data:`EARLIER_RULE_FILE`."""
     optional = {EARLIER_RULE_FILE: _text("rules/optional", EARLIER_RULE_FILE)} if earlier else {}
     return {name: _text("rules", name) for name in RULE_FILES} | optional
 

@@ -21,8 +21,8 @@ def place(path: str) -> str:
 def secret_lines(path: str) -> list[str]:
     """Return the lines of a secret's file, without blank lines and without spaces around a line.
 
-    Editors add a byte order mark, CRLF or a line break at the end. StartError, which names the file, if it
-    can't be read, has more than 16 KiB, or is not UTF-8.
+    A byte order mark and CRLF line breaks are accepted, because editors add them. Raise StartError if the
+    file can't be read, has more than 16 KiB, or is not UTF-8.
     """
     try:
         with Path(path).open("rb") as file:

@@ -30,8 +30,8 @@ def trust_system_cas(
 ) -> None:
     """Point OpenSSL to the CAs of this system, unless its variables name others.
 
-    The OpenSSL of the release archive would look in the directory in which the archive was built. Call this
-    before the first TLS context is created: aiohttp creates one when it is imported.
+    The release archive has its own OpenSSL, which would otherwise look for CAs in a directory of the build
+    machine. Call this before the first TLS context is created: aiohttp creates one when it is imported.
     """
     bundle = next((each for each in bundles if Path(each).is_file()), bundles[0])
     for name, default in (("SSL_CERT_FILE", bundle), ("SSL_CERT_DIR", _DIRECTORY)):

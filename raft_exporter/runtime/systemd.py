@@ -22,9 +22,10 @@ _LONGEST: Final = 400
 class Notifier:
     """Sends notifications to systemd.
 
-    ``address`` is systemd's socket, ``watchdog`` the timeout of its watchdog in nanoseconds. None disables
-    them. ``clock`` returns CLOCK_MONOTONIC in nanoseconds. If the socket's queue is full, the next
-    :meth:`alive` sends the message again.
+    ``address`` is systemd's socket, ``watchdog`` the timeout of its watchdog in nanoseconds. If ``address``
+    is None, nothing is sent. If ``watchdog`` is None, the watchdog is not reset. ``clock`` returns
+    CLOCK_MONOTONIC in nanoseconds. If the socket's queue is full, the next :meth:`alive` sends the message
+    again.
     """
 
     def __init__(
@@ -68,7 +69,7 @@ class Notifier:
             self._due = self._clock() + self._watchdog // 2
 
     def _notify(self, state: str, status: str) -> None:
-        # A line break would start another assignment.
+        # Put the status on one line, because systemd reads each line as a separate KEY=VALUE.
         message = f"{state}\nSTATUS={' '.join(status.split())[:_LONGEST]}"
         self._unsent = "" if self._send(message) else message
 

@@ -36,7 +36,7 @@ class Tasks:
     def cancel(self) -> set[asyncio.Task[None]]:
         """Cancel all tasks. Return those that have not ended yet."""
         for task in self._running:
-            if not task.cancelling():  # a second request would interrupt its clean-up
+            if not task.cancelling():  # cancelling a task twice would interrupt its clean-up
                 task.cancel()
         return set(self._running)
 

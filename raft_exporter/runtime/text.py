@@ -15,7 +15,7 @@ _USER = re.compile(r":.*@", re.DOTALL)
 def shown(value: str | list[Any] | dict[str, Any] | None, limit: int = 60) -> str:
     """Format a value for a message: on one line, escaped, shortened to ``limit`` characters.
 
-    The text before an '@' is hidden, because it may be a password.
+    The text between a ':' and an '@' is hidden, because it may be the password in a URL.
     """
     if isinstance(value, str):
         value = _USER.sub(":***@", value)

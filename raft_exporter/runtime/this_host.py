@@ -21,8 +21,9 @@ def is_this_host(host: str) -> bool:
         address = ipaddress.ip_address(host)
     except ValueError:
         return host.lower() == "localhost" or _is_own_name(host.lower(), socket.gethostname().lower())
-    # The source address of a connection to an address of this host is this address itself. With
-    # net.ipv4.ip_nonlocal_bind, a socket can be bound to the addresses of other hosts, too.
+    # The address belongs to this host if the kernel also chooses it as the source address of a connection to
+    # it. Binding to the address would not prove that: with net.ipv4.ip_nonlocal_bind, a socket can be bound
+    # to the addresses of other hosts too.
     try:
         with socket.socket(
             socket.AF_INET6 if address.version == 6 else socket.AF_INET, socket.SOCK_DGRAM
@@ -40,7 +41,7 @@ def is_local_url(url: str) -> bool:
 
 @lru_cache(maxsize=8)
 def short_name_at(host: str) -> str:
-    """Return this machine's host name without its domain, as the name of a node whose address has ``host``.
+    """Return this machine's host name without its domain, to name the node whose Raft address has ``host``.
 
     Return an empty text if ``host`` is a loopback address, or the IP address of another machine.
     """

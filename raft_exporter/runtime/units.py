@@ -49,7 +49,7 @@ PLAIN: Final = Unit(_NAME)
 
 
 def units() -> list[Unit]:
-    """Return the sidecars' units on this host that run or are enabled, so a stopped sidecar is included."""
+    """Return the sidecar units on this host that are running or enabled. An enabled one may be stopped."""
     running = {path.name for path in ROOT.glob(f"run/{_NAME}*/") if path.is_dir()}
     enabled = {link.stem for link in ROOT.glob(f"etc/systemd/system/*.wants/{_NAME}*.service")}
     return sorted(map(Unit, running | enabled))

@@ -51,7 +51,10 @@ COMMIT;
 
 _WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
 _ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
-"""The tables of the write periods and the roster need no new schema version: earlier releases ignore them."""
+"""The statements that create the tables of the write periods and of the roster.
+
+These tables need no new schema version, because earlier releases ignore them.
+"""
 
 _BUSY_SECONDS: Final = 1.0
 """Seconds to wait for another process that has locked the database."""
@@ -73,7 +76,8 @@ _CANNOT_WRITE: Final = {
 _T = TypeVar("_T")
 
 
-# Created here, because msgspec can crash if two threads use a type for the first time.
+# The decoders are created at import, because msgspec can crash if two threads use a type for the first time
+# at once.
 _MEMBER: Final = Decoder(RememberedMember)
 _OVERRIDE: Final = Decoder(Override)
 _ENTRY: Final = Decoder(Entry)
@@ -177,7 +181,8 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
     """Write ``stored`` to the database, and return how many events were deleted because of their age.
 
     The events are appended, and everything else is replaced. Then the events that exceed ``limits`` are
-    deleted. Their ages count up to the latest event, but not beyond the Unix time ``now``.
+    deleted. An event's age is measured from the time of the latest event, or from the Unix time ``now`` if
+    that is earlier.
     """
     with _opened(path) as connection, connection:
         connection.execute("BEGIN IMMEDIATE")
@@ -264,7 +269,8 @@ def read_only(path: Path) -> Iterator[sqlite3.Connection]:
         except sqlite3.Error as error:
             if _code(error) not in _CANNOT_WRITE:
                 raise
-            # SQLite can't create its files for locks. Then no other process can write either.
+            # SQLite can't create its lock files on this disk. No other process can write there either, so the
+            # database can be read without locks.
             stack.close()
             has_log = Path(f"{path.resolve()}-wal").exists()
             uri += "&vfs=unix-none" if has_log else "&immutable=1"
@@ -311,7 +317,8 @@ def _check_file(path: Path) -> None:
         raise StoreError(f"{path}: expected a file, got something else")
     else:
         with path.open("rb") as file:
-            if file.read(16) not in {b"", b"SQLite format 3\0"}:  # SQLite overwrites files of under 512 bytes
+            # Check the header here, because SQLite would overwrite any other file of less than 512 bytes.
+            if file.read(16) not in {b"", b"SQLite format 3\0"}:
                 raise UnusableDatabaseError("not an SQLite database")
 
 

@@ -108,8 +108,8 @@ class EventLog:
     def restore(self, entries: Iterable[Entry]) -> None:
         """Add the stored events, oldest first.
 
-        If the database was late and there are new events already, only continue the ids after the stored
-        ones.
+        If the database was loaded late, and there are new events already, the stored events are not added.
+        The ids of further events then only continue after the stored ids.
         """
         late = bool(self._entries)
         for entry in entries:

@@ -24,7 +24,7 @@ from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.runtime.errors import StoreError, system_reason
 
 _SEGMENTS: Final = 15
-"""Complete segments that are kept in addition to the current one."""
+"""How many complete segments, each with about a minute of records, are kept besides the current one."""
 
 _SEGMENT_SECONDS: Final = 60.0
 _SEGMENT_RECORDS: Final = 20_000
@@ -180,7 +180,8 @@ class EvidenceLog:
     def _snapshot(self, at: float) -> Iterator[Record]:
         """Return the records with which a replay can begin at the time ``at``.
 
-        They create a similar cluster state, whose detected states are as after a restart of the sidecar.
+        These records create a cluster state like the present one. Its members start with the states that they
+        would have after a restart of the sidecar.
         """
         node = self._state.node
         yield self._began(at)

@@ -24,9 +24,12 @@ By then, each override that it replaced has expired.
 _MAX_AHEAD: Final = 86400.0
 """Sidecars refuse an override whose ``set_at`` is more than this many seconds ahead of their clock."""
 _STEP: Final = 1.0
-"""The seconds up to which a jump or an error of the clock is ignored."""
+"""A jump or an error of the clock is ignored if it is at most this many seconds."""
 _JUST_SET: Final = 60.0
-"""Seconds for which a new override can replace an active one whose ``set_at`` is far in the future."""
+"""The age in seconds up to which an override counts as just set.
+
+Only such an override can replace an active one whose ``set_at`` is far in the future.
+"""
 
 
 class Overrides:
@@ -41,8 +44,8 @@ class Overrides:
     def merge(self, entries: Iterable[Override], wall: float = math.inf) -> list[Override]:
         """Add overrides from another sidecar or from the database, and return those that were new.
 
-        An override from a clock that is ahead of the present time ``wall`` would last too long. So it ends
-        after its duration, counted from ``wall``.
+        An override from a clock that is ahead of the present time ``wall`` would last too long. So such an
+        override ends here when its intended duration has passed since ``wall``.
         """
         new: dict[str, Override] = {}
         for each in entries:
@@ -74,8 +77,8 @@ class Overrides:
     def next_time(self, peer: str, wall: float) -> float:
         """Return ``set_at`` for a new override of ``peer``.
 
-        It is later than that of the present override, even if that came from a clock that is ahead.
-        Otherwise, the new override would lose the merge.
+        The result is later than the ``set_at`` of the present override, even if that override came from a
+        clock that is ahead. Otherwise, the new override would lose the merge.
         """
         present = self._entries.get(peer)
         if present is None or present.set_at > wall + _MAX_AHEAD:
@@ -116,4 +119,5 @@ def _replaces(new: Override, present: Override, wall: float) -> bool:
         # The present one is from so far in the future that the other sidecars refuse it. It must not block
         # all new overrides of this member until that time.
         return not present.is_active(wall) or new.set_at > wall - _JUST_SET
-    return new.shared != present.shared and new.shared > present.shared  # None has no order
+    # Test for equality first. Otherwise, equal overrides would be ordered by ends_at, which is None.
+    return new.shared != present.shared and new.shared > present.shared

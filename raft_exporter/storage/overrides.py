@@ -22,7 +22,7 @@ _AUTHOR: Final = "raft-exporter"
 class OverrideService:
     """The overrides of the cluster. ``state.overrides`` has those that are active.
 
-    ``wall`` returns the Unix time, ``monotonic`` that of a clock without steps.
+    ``wall`` returns the Unix time, and ``monotonic`` the time of a clock that never jumps.
     """
 
     def __init__(
@@ -90,8 +90,9 @@ class OverrideService:
         """Merge overrides, such as those from another sidecar, and record an event for each change.
 
         If they are not ``fresh``, they may be a replayed copy of old ones, which must not bring back an
-        override that was cleared. So each one is accepted only if it has ended, or is so new that this
-        sidecar would have its tombstone.
+        override that was cleared. So such an override is accepted only in two cases: it has ended, or it was
+        set after this sidecar began to keep all tombstones, so that this sidecar would know if it had been
+        cleared.
         """
         self._end_expired()
         wall, expected = self._wall(), self._state.expected

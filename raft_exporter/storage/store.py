@@ -43,7 +43,7 @@ _RETRY_SECONDS: Final = 30.0
 """Seconds until the next attempt after a failed write."""
 
 _TIMEOUT: Final = 5.0
-"""Seconds that the start of the sidecar and a new override wait for the disk."""
+"""The longest wait for the disk, in seconds, when the sidecar starts and when an override is set."""
 
 _CLOSE_TIMEOUT: Final = 0.8
 
@@ -74,7 +74,7 @@ class Store:
         self.error = ""
         """Why the latest write failed, or an empty text."""
         self._offset = math.inf
-        """Added to the event loop's time, this gives the Unix time by which events age.
+        """The offset from the event loop's time to the Unix time that is used for the age of events.
 
         It is fixed when the database is loaded, so that a clock that jumps ahead deletes no events.
         """
@@ -169,7 +169,7 @@ class Store:
     async def _load_and_write(self, path: Path) -> None:
         loop = asyncio.get_running_loop()
         if not self._loaded:
-            # Without the stored overrides, the first write would delete them.
+            # Load the database before the first write, which would otherwise delete the stored overrides.
             stored, unreadable = await asyncio.to_thread(database.load, path, MAX_EVENTS)
             self._loaded = True
             # Events age only while the sidecar runs, so that a clock that jumps ahead deletes none.
@@ -186,7 +186,9 @@ class Store:
         ):
             event(_log, logging.INFO, "events older than store.journal_age deleted", events=old)
         self._last_period = _last(current.writes)
-        if events:  # by number, because ``append`` can remove the oldest events during the write
+        # Remove the written events by id, not by position: append() can drop the oldest ones during the
+        # write.
+        if events:
             self._events = [each for each in self._events if each.id > events[-1].id]
 
 

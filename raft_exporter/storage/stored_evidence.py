@@ -17,7 +17,7 @@ from raft_exporter.storage.database import read_only
 from raft_exporter.storage.evidence_log import Record
 
 _MAX_BLOCK: Final = 64 << 20
-"""Bytes of one block after unpacking."""
+"""The maximum size of one block of records after unpacking, in bytes."""
 
 _decode: Final = msgspec.msgpack.Decoder(list[Record]).decode
 
@@ -32,13 +32,13 @@ def has_evidence(path: Path) -> bool:
 
 
 class StoredEvidence:
-    """The records in a database, and the number of blocks that the latest reading could not use."""
+    """Reads the evidence records in a database, and counts the blocks that the last reading could not use."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
         self.damaged = 0
         self.cut_off = 0
-        """The number of blocks that can't be replayed, after a missing block or before the first seed."""
+        """How many intact blocks can't be replayed, because an earlier one is missing or damaged."""
 
     def records(self) -> Iterator[Record]:
         """Yield the records of each run of the sidecar, in order. StoreError if the file can't be read."""
