@@ -33,10 +33,9 @@ _NEW: Final = 15.0
 
 
 class StoredRoster(Struct, frozen=True):
-    """The roster as it is stored in the database.
+    """The voters that the cluster should have, as they are stored in the database.
 
-    ``unchanged_for`` is the number of seconds for which the cluster has had at least as many voters as
-    ``voters`` lists.
+    ``unchanged_for`` is the number of seconds since the cluster last had fewer voters than ``voters`` lists.
     """
 
     size: int

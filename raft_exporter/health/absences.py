@@ -51,7 +51,7 @@ smaller difference means nothing.
 
 
 class _Clock(Struct):
-    """The times of one member's absence, as observed times."""
+    """When one member's absence began, and when the member was last still away."""
 
     began: float | None
     """When the member stopped. None if it was already away when this sidecar started."""

@@ -1,7 +1,7 @@
 """Measures with the write probes when each outage began and ended.
 
-The input is the count of the probes in each verdict. The status page, ``report``, Grafana and the resolved
-notifications show these times.
+The input is ``Verdict.probes``, which combines the write probes of all sidecars. The status page, ``report``,
+Grafana and the resolved notifications show the measured times.
 """
 
 from __future__ import annotations

@@ -34,7 +34,7 @@ A working follower applies an entry within this time, even if its source reports
 
 
 class Standing(StrEnum):
-    """What the cluster can expect of a voter."""
+    """Whether the cluster can rely on a voter to confirm writes, now and after another voter fails."""
 
     COUNTS = "counts"
     AT_RISK = "at_risk"

@@ -49,7 +49,7 @@ NO_SETTING: Final = "no setting adds it: the server does not report it"
 FORWARDING: Final = "forwarding test"
 """The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
 PROMOTIONS: Final = "promotions"
-"""The key of the hint that the server does not report which non-voters are meant to vote."""
+"""The name of a hint in ``doctor``: this server does not report which non-voters are meant to vote."""
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()

@@ -56,8 +56,8 @@ class _Wanted(NamedTuple):
         port = address[1] if address else usual_port
         if not self.allows(port):
             return f"its Raft port {port} is not in node.raft or peers"
-        # The search does not send the configured token. Without a token, Consul and Nomad report only
-        # addresses, so the address stands in for the id, and can't be compared with the expected id.
+        # ``Finder`` sends no token, even if one is configured, and Consul and Nomad then report an address in
+        # place of the id. The expected id was learned with the token, so the two can't be compared.
         if own is None or self.id in {None, own.id} or (self.has_token and own.id == own.address):
             return ""
         return f"its id is {own.id}, but the configuration or the database has {self.id}"

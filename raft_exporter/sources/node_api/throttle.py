@@ -49,9 +49,11 @@ class _Endpoint:
 
 
 class Throttle:
-    """Allows one open request for each endpoint, lets it finish, and pauses after late or refused ones.
+    """Limits the requests to a server's API, so that the sidecar does not add to an overload.
 
-    ``is_limited`` returns whether an answer is the refusal of a rate limit. ``inputs`` counts the requests.
+    Each endpoint has at most one open request, which is not cancelled when its poll ends. After a slow answer
+    or a refusal by a rate limit, the requests pause. ``is_limited`` recognizes such a refusal, and ``inputs``
+    has the counters that the sidecar exports about its requests.
     """
 
     def __init__(self, is_limited: Callable[[HttpAnswer], bool], inputs: InputCounters) -> None:

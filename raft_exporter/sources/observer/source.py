@@ -38,7 +38,7 @@ _SENDING: Final = 5.0
 A working observer sends a line at least once per second.
 """
 _VIEW_INTERVAL: Final = 0.9
-"""Seconds after which an unchanged view is sent again."""
+"""Seconds after which the sidecar sends the observer its view of the cluster again, even if unchanged."""
 _MAX_NEW: Final = 8
 """How many connections may be open without having sent ``hello``. A further one closes the oldest."""
 _REMEDY: Final = (

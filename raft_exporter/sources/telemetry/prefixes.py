@@ -14,7 +14,11 @@ _SYSTEM_OF_PREFIX: Final[Mapping[bytes, str]] = {
     b"openbao": "vault",
     b"dkron": "dkron",
 }
-"""The system that uses each metric prefix by default. Lines with any other prefix are kept."""
+"""The system that uses each metric prefix by default.
+
+A line is dropped if its prefix belongs to a different system from the node's. A prefix that is not listed
+here can be the node's own setting, so such a line is kept.
+"""
 
 
 def without_other_systems(data: bytes, system: str) -> tuple[bytes, list[str]]:

@@ -38,7 +38,7 @@ class Counters:
         """The counters that increased in the last scrape, with their values."""
 
     def take(self, scrape: Scrape, at: float) -> None:
-        """Evaluate a scrape with Raft metrics that started at ``at``, a time of the telemetry's clock."""
+        """Evaluate the Raft metrics of one scrape of the server. ``at`` is when that scrape began."""
         # A labelled series and its legacy series count the same heartbeats.
         self._legacy.update(each.legacy for each in scrape.heartbeats.values() if each.legacy is not None)
         heartbeats = {key: each for key, each in scrape.heartbeats.items() if key not in self._legacy}
