@@ -114,8 +114,8 @@ def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> b
 def _start(failing: Sequence[VoterProbe]) -> float:
     """Return when these probes began to fail together.
 
-    That is the first failure, unless one of them has worked since then. For example, if n3 has been down
-    for an hour, the outage begins only after the last write through n2.
+    That is the first failure after the last success of any of them. For example, if n3 has been down for an
+    hour, the outage begins with the first probe that fails through n2.
     """
-    last_good = (probe.since if probe.worked_at is None else probe.worked_at for probe in failing)
-    return max(min(probe.since for probe in failing), *last_good)
+    last_good = max(probe.since if probe.worked_at is None else probe.worked_at for probe in failing)
+    return min((probe.since for probe in failing if probe.since >= last_good), default=last_good)

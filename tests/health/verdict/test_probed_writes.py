@@ -3,8 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
 from raft_exporter.health.checks.leader import PROBES_FAIL
+from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.verdict.write_history import WriteHistory, impact
@@ -104,6 +105,14 @@ def test_a_follower_that_has_been_down_for_long_does_not_shorten_the_wait():
     sidecars.run(60).results["n2"] = FAILED
     assert exported(sidecars.run(38)) == set()
     assert exported(sidecars.run(3)) == {PAGE}
+
+
+def test_beside_a_dead_voter_an_outage_begins_with_the_first_failure_and_not_with_the_last_success():
+    def failing(since, worked_at):
+        state = WriteProbeState(WriteResult.FAILED, lasted=110.0 - since, worked=110.0 - worked_at)
+        return VoterProbe.of(state, 110.0, leads=False, is_out=False)
+
+    assert counted([failing(10.0, 5.0), failing(104.0, 99.0), None], 3).interrupted_since == 104.0
 
 
 def test_probes_that_cannot_tell_raise_no_page_even_after_a_failure():
