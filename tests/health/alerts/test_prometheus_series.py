@@ -107,7 +107,8 @@ def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
     sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
     sidecars.run(30).stopped = {"n3"}
     sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
-    unverified = page(sidecars.run(10).restart("n1").run(30))
+    # A sidecar that has seen the stall knows that it goes on. So both must restart.
+    unverified = page(sidecars.run(10).restart("n2").run(15).restart("n1").run(30))
     assert (unverified.phase, unverified.missing_ids) == (Phase.UNVERIFIED, ("n3",))
 
 

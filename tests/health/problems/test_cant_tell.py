@@ -74,6 +74,8 @@ class Case(NamedTuple):
     loss: Callable
     repair: Callable
     writes: bool = False
+    phase: Phase = Phase.UNVERIFIED
+    """The phase after the ``loss``. A hung main loop counts as hung until it works, so it keeps firing."""
 
 
 def commits_take(seconds):
@@ -104,7 +106,7 @@ def stall(node):
 NO_LOG = both(no_status("n3"), probes("n3", greeted))
 WITH_LOG = both(probes("n3"), log("n3"))
 CASES = {
-    "leader_stalled": Case("leader_stalled n1", 20, *stall("n1")),
+    "leader_stalled": Case("leader_stalled n1", 20, *stall("n1"), phase=Phase.FIRING),
     "leader_unresponsive": Case(
         "leader_unresponsive n1",
         25,
@@ -123,7 +125,7 @@ CASES = {
     "leader_deposed": Case(
         "leader_deposed n3", 25, status("n3", still_active=True), no_status("n3"), status("n3")
     ),
-    "peer_stalled": Case("peer_stalled n3", 20, *stall("n3")),
+    "peer_stalled": Case("peer_stalled n3", 20, *stall("n3"), phase=Phase.FIRING),
     "peer_stalled, not applying": Case("peer_stalled n3", 75, *unapplied("n3")),
     "replication_stalled": Case(
         "replication_stalled n3",
@@ -215,7 +217,7 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     alerts, released = firing(sidecars), sidecars.released()
     assert case.problem in during(sidecars, case.loss, 100)
     phases = {each.phase for each in sidecars["n1"].verdict().problems if each.check is check}
-    assert phases == {Phase.UNVERIFIED}
+    assert phases == {case.phase}
     assert alerts <= firing(sidecars)
     assert "ok" not in sidecars.statuses()
     assert sidecars.released() <= released | {case.problem.split()[-1]}
