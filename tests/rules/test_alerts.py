@@ -289,7 +289,10 @@ def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, run):
     run(scenario)
 
 
-def test_each_server_that_has_never_joined_gets_an_alert_with_its_host_name(scenario, run):
+@pytest.mark.parametrize("site", [{"step": 5}, {"step": 60}, {"step": 30, "adds_label": True}], ids=str)
+def test_each_server_that_has_never_joined_gets_an_alert_with_its_host_name(site, run):
+    """Older sidecars do not export the host name."""
+    scenario = Scenario(**site)
     cluster, expected = scenario.cluster(), []
     texts = {"raft_title": "Title.", "raft_text": "Text.", "raft_step": "Step.", "raft_more": "More."}
     for node in ("n2", "n3"):
