@@ -39,8 +39,8 @@ class Follower:
         """Return the new events, and whether the sidecar restarted with an empty event log."""
         last, latest_id = self._last, self._latest_id
         events = self.fetch(latest_id if last is None else last.id - 1, MAX_EVENTS)
-        # A full answer is no sign of a restart: with that many new events, the last known event no longer
-        # fits into the answer.
+        # An answer with ``MAX_EVENTS`` events does not indicate a restart, even if it lacks the last known
+        # event. The newer events can have filled it.
         continues = last is None or len(events) == MAX_EVENTS or any(_same(each, last) for each in events[:1])
         if continues and self._latest_id >= latest_id:
             return [each for each in events if last is None or each.id > last.id], False

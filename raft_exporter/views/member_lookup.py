@@ -54,7 +54,7 @@ def has_address(member: MemberView, text: str) -> bool:
 def on_same_host(one: MemberView, other: MemberView) -> bool:
     """Return whether two members of different clusters share a host.
 
-    They do if their addresses have the same host, or if each is the own node of a sidecar on this host.
+    They do if their addresses have the same host, or if both run next to a sidecar on this host.
     """
     return (one.own and other.own) or _same_host(_host(one), _host(other))
 
