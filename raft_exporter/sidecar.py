@@ -237,7 +237,7 @@ class Sidecar:
             sources=tuple(source for source, wanted in configured.items() if wanted),
             probes=config.probe.enabled,
             backing_off=self._node.backing_off,
-            sidecars=self._others.known(),
+            sidecars=self._others.with_address(),
             clocks=self._others.clocks,
             silent_sidecars=self._others.hints(),
             missing_sources=self.health.missing_sources,
@@ -322,8 +322,8 @@ class Sidecar:
             self._check_health(now)
         if self.state.isolated is not isolated:
             self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
-        known = self.state.configuration is not None
-        self.overrides.update(members_known=known, finished=self.health.maintenance.finished)
+        has_configuration = self.state.configuration is not None
+        self.overrides.update(members_known=has_configuration, finished=self.health.maintenance.finished)
         self._probing.update(now)
         self._others.update(now)
         web = self._access.settings
@@ -352,9 +352,9 @@ class Sidecar:
         """Return the alerts for an Alertmanager whose clock shows ``wall``."""
         now, alerts = self._now(), []
         with INTERNAL_ERRORS.caught("alerts"):
-            if self.health.published.series:
+            if self.health.exported.series:
                 origin = self._origin(self._better_url() or self._own_url())
-                alerts = alerts_of(self.health.published, self.state, origin, now, wall)
+                alerts = alerts_of(self.health.exported, self.state, origin, now, wall)
         # This alert has no URL: finding it reads the cluster state, which may be what has failed.
         if self._recent_errors.is_active(self._real()):
             alerts.append(internal_error_alert(self._origin(""), self._host, wall))

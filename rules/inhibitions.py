@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
-from raft_exporter.health.problems.covers import COVERS, Reach
+from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES, Reach
 
 
 def rules() -> Iterator[str]:
     """Yield each rule. Rows of the table that Alertmanager can't tell apart share one."""
     hidden: dict[tuple[str, str, bool], list[str]] = defaultdict(list)
-    for row in COVERS:
+    for row in INHIBIT_RULES:
         source = _matchers(f"alertname = {row.alert}", row.source_matcher)
-        hidden[source, row.target_matcher, row.reach is Reach.SAME_MEMBER] += row.hides
+        hidden[source, row.target_matcher, row.reach is Reach.SAME_MEMBER] += row.inhibits
     for (source, condition, of_member), alerts in hidden.items():
         target = _matchers(f'alertname =~ "{"|".join(alerts)}"', condition)
         yield (

@@ -150,12 +150,12 @@ def _values(texts: Iterable[str]) -> Iterator[str]:
 def variables_without_effect(environment: Iterable[str]) -> Iterator[str]:
     """Yield a line for each environment variable that looks like a setting of ``run``, but is not one."""
     flags = [name.upper() for name in ("config", *FLAGS)]
-    known = {f"{_PREFIX}RUN_{flag}" for flag in flags} | _CREDENTIALS
+    run_variables = {f"{_PREFIX}RUN_{flag}" for flag in flags} | _CREDENTIALS
     others = tuple(f"{_PREFIX}{name.upper().replace('-', '_')}_" for name in main.commands if name != "run")
     for name in environment:
         if name in _NOT_READ:
             yield f"{name} has no effect: {_NOT_READ[name]}"
-        if not name.startswith(_PREFIX) or name.startswith(others) or name in known:
+        if not name.startswith(_PREFIX) or name.startswith(others) or name in run_variables:
             continue
         flag = name.removeprefix(_PREFIX).removeprefix("RUN_")
         if flag == "ADVERTISE":

@@ -34,7 +34,9 @@ _RESERVED_WITHIN: Final = 10.0
 _INTERVAL: Final = 0.25
 
 _whole_host_option: Final = click.option(
-    "--whole-host", is_flag=True, help="Cover the servers of all sidecars on this host, as for a reboot."
+    "--whole-host",
+    is_flag=True,
+    help="InhibitRule the servers of all sidecars on this host, as for a reboot.",
 )
 
 

@@ -48,8 +48,10 @@ def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -
             show(f"--set {name} has no effect: {reason}", err=True)
             continue
         if not equals or name not in Policy.__struct_fields__:
-            known = ", ".join(Policy.__struct_fields__)
-            raise click.BadParameter(f"expected THRESHOLD=NUMBER, got {shown(text)} (thresholds: {known})")
+            thresholds = ", ".join(Policy.__struct_fields__)
+            raise click.BadParameter(
+                f"expected THRESHOLD=NUMBER, got {shown(text)} (thresholds: {thresholds})"
+            )
         try:
             found[name] = float(number)
         except ValueError:

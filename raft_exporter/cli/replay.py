@@ -144,8 +144,8 @@ class Replay:
         for each in state.detect(at):
             if each.before is None and each.after is not None and each.after.restored:
                 continue  # the loop above has added the change of a restored member
-            known = state.members.get(each.peer)
-            age = None if known is None else known.contact_age(at)
+            changed = state.members.get(each.peer)
+            age = None if changed is None else changed.contact_age(at)
             self.changes.append(
                 VerdictChange(at + self._offset, wall, each.peer, each.before, each.after, age)
             )

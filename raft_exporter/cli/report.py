@@ -68,7 +68,7 @@ def report(file: Path, seconds: float, *, all_events: bool) -> None:
 def _load(file: Path) -> _Bundle:
     """Read a bundle, even if its files were unpacked and packed again."""
     found: dict[PurePosixPath, _Sidecar] = {}
-    known: dict[str, str] = {}
+    member_names: dict[str, str] = {}
     index, changed_at, fault = None, 0.0, None
     for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX, WRITES}):
         try:
@@ -86,7 +86,7 @@ def _load(file: Path) -> _Bundle:
                 sidecar.writes = each.decoded(WritePeriods, file)
             elif each.path.name == CLUSTER:
                 view = each.decoded(ClusterView, file)
-                known |= {
+                member_names |= {
                     member.id: member.name for member in view.members if member.name not in {"", member.id}
                 }
                 sidecar.view = replace(view, members=(), reporters=())
@@ -106,7 +106,7 @@ def _load(file: Path) -> _Bundle:
     folders = sorted(
         (each for each in found if each.parent in places), key=lambda each: order.get(each.name, len(order))
     )
-    _set_names({folder: found[folder] for folder in folders}, known)
+    _set_names({folder: found[folder] for folder in folders}, member_names)
     return _Bundle([found[folder] for folder in folders], index.written_at if index else changed_at)
 
 

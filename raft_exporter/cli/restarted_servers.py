@@ -81,8 +81,8 @@ def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Serv
         named = {system: (name, members) for system, members in found.items() if members}
         exact = [system for system in named if any(name in {each.id, each.name} for each in found[system])]
         if not named:
-            known = with_addresses([each for view in views.values() for each in view.members])
-            raise UnknownMemberError(f"expected a member of a cluster ({known}), got {shown(name)}")
+            all_members = with_addresses([each for view in views.values() for each in view.members])
+            raise UnknownMemberError(f"expected a member of a cluster ({all_members}), got {shown(name)}")
         if len(exact) == 1 and _is_name_with_region(name, exact[0], views[exact[0]]):
             restarts[name] = {exact[0]: RestartedServer(sidecars.candidates[exact[0]], [name])}
         else:

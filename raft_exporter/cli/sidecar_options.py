@@ -85,7 +85,11 @@ class SidecarChoice:
         first system in which the name fits a member, or whose sidecar can't list its members.
         """
         members = {system: _members_of(each) for system, each in self.candidates.items()} if member else {}
-        fitting = [system for system, known in members.items() if not known or find_members(known, member)]
+        fitting = [
+            system
+            for system, its_members in members.items()
+            if not its_members or find_members(its_members, member)
+        ]
         exact = [
             system for system in fitting if any(member in {each.id, each.name} for each in members[system])
         ]
@@ -125,8 +129,8 @@ class SidecarChoice:
             only = self._connect(local_url())
             clients = {only.cluster().node.system or "unknown": only}
         if system not in clients:
-            known = one_line(", ".join(clients))
-            raise ClientError(f"--system: expected a system of this host ({known}), got {shown(system)}")
+            systems = one_line(", ".join(clients))
+            raise ClientError(f"--system: expected a system of this host ({systems}), got {shown(system)}")
         return clients[system]
 
     def _name_the_others(self, url: str) -> None:

@@ -1,8 +1,8 @@
 """Rewrites the alert rules for ``rules --without-inhibition``, so that they need no inhibit rules.
 
 An alert that Alertmanager would inhibit then does not fire at all. For most tickets, the sidecar decides
-that, and marks them with ``raft_part_of``. For each other row of the table in ``health/problems/covers.py``,
-the rule gets an ``unless``.
+that, and marks them with ``raft_part_of``. For each other row of the table in
+``health/problems/inhibit_rules.py``, the rule gets an ``unless``.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import Any, Final
 
 from raft_exporter.health.alerts.repair import PAGE_RANGE
 from raft_exporter.health.checks import CHECK_OF_ALERT
-from raft_exporter.health.problems.covers import COVERS, Cover, Reach
+from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES, InhibitRule, Reach
 
 _NO_PART: Final = 'raft_part_of=""'
 
@@ -28,18 +28,18 @@ _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
 """The alerts that can rest on a suspicion, so that ``raft_cluster_alert`` does not show whether they fire."""
 
 
-def _needs_prometheus(row: Cover, hidden: str) -> bool:
-    """Return whether the rule of the alert ``hidden`` needs an ``unless`` for this row of the table.
+def _needs_prometheus(row: InhibitRule, inhibited: str) -> bool:
+    """Return whether the rule of the alert ``inhibited`` needs an ``unless`` for this row of the table.
 
     The rule needs one if no sidecar can decide the row. It also needs one if RaftTwoClusters inhibits the
     alert in the whole cluster. The sidecars' pages normally do not suppress each other, but while there are
     two clusters, the advice of the other alerts can destroy data.
     """
     is_dangerous = row.alert == "RaftTwoClusters" and row.reach is Reach.CLUSTER
-    return is_dangerous or bool(row.target_matcher) or not {row.alert, hidden} <= _KNOWN_TO_SIDECARS
+    return is_dangerous or bool(row.target_matcher) or not {row.alert, inhibited} <= _KNOWN_TO_SIDECARS
 
 
-def _source(row: Cover) -> str:
+def _source(row: InhibitRule) -> str:
     """Return the expression that is true while the inhibiting alert of a row applies.
 
     If possible, it reads ``raft_cluster_alert``, and not ``ALERTS``: the inhibiting alert can be suppressed
@@ -55,7 +55,7 @@ def _source(row: Cover) -> str:
     return f"last_over_time(raft_cluster_alert{{{check}}}[{PAGE_RANGE}s]) >= 2"
 
 
-def _unless(row: Cover) -> str:
+def _unless(row: InhibitRule) -> str:
     # A ``target_matcher`` selects the alerts in which one label is empty. The result of ``group by`` lacks
     # that label, so ``unless`` removes only those alerts.
     if row.target_matcher:
@@ -69,10 +69,10 @@ def _unless(row: Cover) -> str:
 
 def _exceptions() -> dict[str, str]:
     found: defaultdict[str, str] = defaultdict(str)
-    for row in COVERS:
-        for hidden in row.hides:
-            if _needs_prometheus(row, hidden):
-                found[hidden] += _unless(row)
+    for row in INHIBIT_RULES:
+        for inhibited in row.inhibits:
+            if _needs_prometheus(row, inhibited):
+                found[inhibited] += _unless(row)
     return dict(sorted(found.items()))
 
 

@@ -560,7 +560,12 @@ class WriteProbeState(Struct, frozen=True):
         return self.result is WriteResult.FAILED and not self.is_only_slow
 
 
-ASSESSMENT_KEYS: Final = {"abstains": "blind", "cant_tell": "unsure", "cant_tell_members": "unseen"}
+ASSESSMENT_KEYS: Final = {
+    "abstains": "blind",
+    "cant_tell": "unsure",
+    "cant_tell_members": "unseen",
+    "inhibiting": "covering",
+}
 """The released names of fields, in reports and in evidence files."""
 
 
@@ -604,7 +609,7 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The check, the member and the seconds left of each problem whose alert waits for the restart time."""
     at_risk: tuple[str, ...] = ()
     """The members for which ``quorum_at_risk`` fires."""
-    covering: tuple[tuple[str, str], ...] = ()
+    inhibiting: tuple[tuple[str, str], ...] = ()
     """The check and the member of each alert that the reporter raises, and that can inhibit other alerts."""
     outage_age: float | None = None
     """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""

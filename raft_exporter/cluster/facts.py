@@ -357,7 +357,7 @@ class Facts:
         That takes ``gone_after`` if enough other sidecars confirm the failure, and otherwise ``alone_after``.
         """
         e, t = self.evidence, self._limits
-        asked = bool(e.unanswered) or self.is_replaced
+        asked = bool(e.unanswered) or self.has_other_process
         confirmed = e.silent_reporters >= e.reporters_needed
         return asked and self._contact_age_of_all >= (t.gone_after if confirmed else t.alone_after)
 
@@ -393,7 +393,7 @@ class Facts:
         return bool(e.unanswered) or heartbeats or e.status_at > NEVER
 
     @cached_property
-    def is_replaced(self) -> bool:
+    def has_other_process(self) -> bool:
         """Whether a different process answers at an address where this member answered before."""
         return bool(self.evidence.bad_answers) and self.evidence.path_proven
 
@@ -405,7 +405,7 @@ class Facts:
     @cached_property
     def is_missed(self) -> bool:
         """Whether this sidecar expects contact with the member, and has had none for ``suspect_after``."""
-        return self.is_asked and (self.is_replaced or self.is_expected or bool(self.evidence.refusals))
+        return self.is_asked and (self.has_other_process or self.is_expected or bool(self.evidence.refusals))
 
     @cached_property
     def _report_valid(self) -> float:

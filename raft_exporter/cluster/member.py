@@ -284,7 +284,7 @@ class Member:
         self.host_name = self.host_name or remembered.host_name
         self.has_sidecar |= remembered.has_sidecar
         if remembered.has_answered:
-            self.trust_silence()
+            self.note_port_answered()
         if self.evidence.contact_at > NEVER:
             return
         offline = remembered.state is State.OFFLINE
@@ -309,7 +309,7 @@ class Member:
             self._probe_failed and not self.port_answered and self._connected_at == self.sidecar_at == NEVER
         )
 
-    def trust_silence(self) -> None:
+    def note_port_answered(self) -> None:
         """Record that the member's Raft port has answered a probe, so that a later timeout counts against it.
 
         A silent port that has never answered may only be waiting for a request in a different protocol.
@@ -318,7 +318,7 @@ class Member:
             self.port_answered = True
             self.evidence.opaque_at = self.evidence.vouched_at = NEVER
 
-    def rearm(self, now: float) -> None:
+    def restart_watch(self, now: float) -> None:
         """Start the member's time without contact again at ``now``, and forget the unanswered probes.
 
         Call this after a pause of the sidecar or an isolation of its node, when silence was not the member's
@@ -456,7 +456,7 @@ class Member:
             self.moved_at = at
         self._probe_failed = result.outcome is not Outcome.OK
         if result.outcome in {Outcome.OK, Outcome.BAD_ANSWER}:
-            self.trust_silence()
+            self.note_port_answered()
         elif _is_ignored(result) and not self.port_answered:
             # The port is open and has never answered, so it may only be waiting for a different protocol.
             # That counts as a bad answer, because a timeout would make the member look hung.
@@ -483,28 +483,28 @@ class Member:
         ``reporters_needed`` are the fields of :class:`MemberEvidence`. ``maintenance`` is the ``set_at`` of
         the member's present maintenance, or None.
         """
-        known = self.evidence
+        evidence = self.evidence
         # A gap in the reported contacts starts a new run, which a recovering member has to complete.
-        heard_after = reports.reported_at - known.reported_at
-        answered_after = reports.reported_main_loop_at - known.reported_main_loop_at
-        if known.portless:
+        heard_after = reports.reported_at - evidence.reported_at
+        answered_after = reports.reported_main_loop_at - evidence.reported_main_loop_at
+        if evidence.portless:
             # Gaps in the signs of the main loop do not count here: without probes, an idle main loop pauses.
             answered_after = 0.0
         if max(heard_after, answered_after) >= thresholds.suspect_after:
-            known.reported_since = reports.reported_at
-        known.reported_at = max(known.reported_at, reports.reported_at)
-        known.reported_main_loop_at = max(known.reported_main_loop_at, reports.reported_main_loop_at)
-        if known.portless and not self._awaits(heartbeats):
+            evidence.reported_since = reports.reported_at
+        evidence.reported_at = max(evidence.reported_at, reports.reported_at)
+        evidence.reported_main_loop_at = max(evidence.reported_main_loop_at, reports.reported_main_loop_at)
+        if evidence.portless and not self._awaits(heartbeats):
             # This sidecar can neither probe the member nor expect its heartbeats, so it adopts the reports.
-            known.contact_at = max(known.contact_at, known.reported_at)
+            evidence.contact_at = max(evidence.contact_at, evidence.reported_at)
         self.ended_at = max(self.ended_at, reports.reported_closed_at)
         self._end_stall()
-        evidence = replace(
-            known,
-            heartbeat_at=known.heartbeat_at + heartbeats.lag,
+        complete = replace(
+            evidence,
+            heartbeat_at=evidence.heartbeat_at + heartbeats.lag,
             heartbeats_expected=heartbeats.up,
             installing_snapshot=reports.installing_snapshot,
-            main_loop_stopped=known.main_loop_stopped or reports.main_loop_stopped,
+            main_loop_stopped=evidence.main_loop_stopped or reports.main_loop_stopped,
             isolated=isolated,
             silent_reporters=reports.silent_reporters,
             reported_unanswered_at=reports.reported_unanswered_at,
@@ -514,10 +514,10 @@ class Member:
             awaited_since=self._awaited_since(heartbeats),
             reported_missing=reports.reported_missing,
         )
-        before, self.detected = self.detected, detect(evidence, thresholds, self.detected, now)
+        before, self.detected = self.detected, detect(complete, thresholds, self.detected, now)
         has_stopped = self.detected.reason is Reason.MAIN_LOOP_SILENT and self.main_loop_heard_at > NEVER
-        if has_stopped and known.stalled_since == NEVER:
-            known.stalled_since = now
+        if has_stopped and evidence.stalled_since == NEVER:
+            evidence.stalled_since = now
         if self.detected.state is before.state:
             return None
         self.is_replaced &= self.detected.state is not State.ONLINE
@@ -533,7 +533,7 @@ class Member:
             self._left_at = now
         elif self.detected.state is State.ONLINE and now - self._left_at >= thresholds.unit:
             self.returned_at = now
-        return Transition(self.server, before, self.detected, evidence)
+        return Transition(self.server, before, self.detected, complete)
 
     def _end_stall(self) -> None:
         """Forget a hung main loop if it has worked since, the log has changed, or the process has restarted.
@@ -541,12 +541,12 @@ class Member:
         Missing evidence does not end a stall. If the process has ended, the stall lasts until a new process
         answers.
         """
-        known = self.evidence
-        has_worked = max(self.main_loop_heard_at, self.log_changed_at) > known.stalled_since
+        evidence = self.evidence
+        has_worked = max(self.main_loop_heard_at, self.log_changed_at) > evidence.stalled_since
         ended_at = max(self._refused_at, self.moved_at, self.ended_at)
-        is_new_process = known.stalled_since < ended_at < self.heard_at
+        is_new_process = evidence.stalled_since < ended_at < self.heard_at
         if has_worked or is_new_process:
-            known.stalled_since = NEVER
+            evidence.stalled_since = NEVER
 
     def report(
         self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource, reported_at: float = NEVER
@@ -561,17 +561,20 @@ class Member:
         sidecars that can't reach the member's host. Evidence from before ``armed_at`` is left out, because
         this sidecar may have been paused since then, and does not know for how long.
         """
-        known = self.evidence
-        heard_at = max(known.heartbeat_at + heartbeats.lag, known.status_at, known.process_at, reported_at)
+        evidence = self.evidence
+        heard_at = max(
+            evidence.heartbeat_at + heartbeats.lag, evidence.status_at, evidence.process_at, reported_at
+        )
         heard_at, main_loop_at, host_at = (
-            at if at >= known.armed_at else NEVER for at in (heard_at, known.main_loop_at, self._host_at)
+            at if at >= evidence.armed_at else NEVER
+            for at in (heard_at, evidence.main_loop_at, self._host_at)
         )
         # The last sign of a hung main loop is reported even from before armed_at, because the hang can have
         # begun before this sidecar started.
-        if known.main_loop_stopped:
-            main_loop_at = known.main_loop_at
-        other_process = known.bad_answers and known.path_proven
-        failed = known.unanswered or other_process or known.refusals or self._awaits(heartbeats)
+        if evidence.main_loop_stopped:
+            main_loop_at = evidence.main_loop_at
+        other_process = evidence.bad_answers and evidence.path_proven
+        failed = evidence.unanswered or other_process or evidence.refusals or self._awaits(heartbeats)
         if (
             not (failed or self._is_own_fault)
             and now - max(heard_at, main_loop_at) >= thresholds.suspect_after
@@ -579,18 +582,18 @@ class Member:
             return None
         # Report only the refusals that this sidecar's own failure detector counts (Facts.port). The other
         # refusals may come from a port that is not the member's.
-        reliable = known.is_own_port or now - heard_at >= thresholds.suspect_after
+        reliable = evidence.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
             silence=min(self.without_contact(now), now - self._awaited_since(heartbeats)),
             heartbeat=age(heard_at, now),
             raft=age(main_loop_at, now),
-            refusals=known.refusals if reliable else 0,
-            refused_for=known.last_refusal_at - known.first_refusal_at if known.refusals else 0.0,
+            refusals=evidence.refusals if reliable else 0,
+            refused_for=evidence.last_refusal_at - evidence.first_refusal_at if evidence.refusals else 0.0,
             host=age(host_at, now),
-            unanswered=known.main_loop_stopped
+            unanswered=evidence.main_loop_stopped
             or (self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT)
-            or (known.asks_main_loop and probe_unanswered(known, thresholds)),
+            or (evidence.asks_main_loop and probe_unanswered(evidence, thresholds)),
             unconnected=self.unconnected_for(thresholds, now),
             never_connected=self.never_connected,
             port_answered=self.port_answered,
@@ -631,9 +634,9 @@ class Member:
         Telemetry does not name the sender of a heartbeat. If this leader's heartbeats have paused for long
         enough for an election, and its process answers no probe, a new heartbeat can be from its successor.
         """
-        known = self.evidence
-        paused = NEVER < known.heartbeat_at <= at - thresholds.heartbeat_timeout / 2
-        return paused and not known.asks_main_loop and probe_unanswered(known, thresholds)
+        evidence = self.evidence
+        paused = NEVER < evidence.heartbeat_at <= at - thresholds.heartbeat_timeout / 2
+        return paused and not evidence.asks_main_loop and probe_unanswered(evidence, thresholds)
 
     @property
     def main_loop_heard_at(self) -> float:
@@ -648,8 +651,10 @@ class Member:
     @property
     def speaks_raft(self) -> bool:
         """Whether the member's port answers the Raft probe, so that probes test its main loop."""
-        known = self.evidence
-        return self.port_answered and max(known.opaque_at, known.vouched_at, known.process_at) == NEVER
+        evidence = self.evidence
+        return (
+            self.port_answered and max(evidence.opaque_at, evidence.vouched_at, evidence.process_at) == NEVER
+        )
 
     def ignores_probe(self, thresholds: Thresholds) -> bool:
         """Return whether the member's port ignores the open probe, although its main loop works.
@@ -657,9 +662,9 @@ class Member:
         The host has received the probe, and other evidence shows that the main loop worked at least
         ``suspect_after`` later. So the port probably speaks a different protocol.
         """
-        known = self.evidence
-        worked_after = self.main_loop_heard_at - known.asked_at >= thresholds.suspect_after
-        return worked_after and known.unanswered > 0 and known.host_at > known.asked_at
+        evidence = self.evidence
+        worked_after = self.main_loop_heard_at - evidence.asked_at >= thresholds.suspect_after
+        return worked_after and evidence.unanswered > 0 and evidence.host_at > evidence.asked_at
 
     @property
     def hangs(self) -> bool:
@@ -702,8 +707,8 @@ class Member:
 
     @property
     def _heartbeats_fail(self) -> bool:
-        known = self.evidence
-        return self.heartbeat_failed_at > max(known.contact_at, known.reported_at, known.armed_at)
+        evidence = self.evidence
+        return self.heartbeat_failed_at > max(evidence.contact_at, evidence.reported_at, evidence.armed_at)
 
     @property
     def _is_own_fault(self) -> bool:
@@ -711,8 +716,8 @@ class Member:
 
         Only this sidecar can then see whether the process has ended or is frozen, so it reports that.
         """
-        known = self.evidence
-        is_own = known.portless and max(known.status_at, known.disconnected_at) > NEVER
+        evidence = self.evidence
+        is_own = evidence.portless and max(evidence.status_at, evidence.disconnected_at) > NEVER
         return is_own and self.detected.state in {State.SUSPECT, State.STALLED, State.OFFLINE}
 
     def _expects(self, heartbeats: HeartbeatSource) -> bool:
@@ -736,23 +741,23 @@ class Member:
         return self._expects(heartbeats) or self._awaited_since(heartbeats) > NEVER
 
     def _add_answer(self, result: ProbeResult, at: float, thresholds: Thresholds) -> None:
-        known = self.evidence
+        evidence = self.evidence
         waited = result.round_trip or 0.0
         late = waited >= thresholds.suspect_after
         # A late answer counts from the time of its request, because the member may have stopped since it
         # received that request.
         if late:
-            known.asked_at = at
+            evidence.asked_at = at
             at -= waited
         if result.kind is ProbeKind.RAFT:
-            known.main_loop_at = max(known.main_loop_at, at)
+            evidence.main_loop_at = max(evidence.main_loop_at, at)
         else:
-            known.process_at = max(known.process_at, at)
+            evidence.process_at = max(evidence.process_at, at)
         self.answered_at = max(self.answered_at, at)
-        known.unanswered = int(late)
-        known.bad_answers = 0
-        known.path_proven = True
-        known.opaque_at = known.vouched_at = NEVER
+        evidence.unanswered = int(late)
+        evidence.bad_answers = 0
+        evidence.path_proven = True
+        evidence.opaque_at = evidence.vouched_at = NEVER
         self.answered_id = result.answered_id or self.answered_id
         self._reset_refusals()
         if result.term is not None:
@@ -765,18 +770,18 @@ class Member:
         self._add_contact(at, thresholds)
 
     def _add_failure(self, result: ProbeResult, at: float, thresholds: Thresholds) -> None:
-        known = self.evidence
+        evidence = self.evidence
         match result.outcome:
             case Outcome.TIMEOUT:
-                known.asks_main_loop = result.kind is ProbeKind.RAFT and known.opaque_at == NEVER
-                known.unanswered += 1
-                known.bad_answers = 0
+                evidence.asks_main_loop = result.kind is ProbeKind.RAFT and evidence.opaque_at == NEVER
+                evidence.unanswered += 1
+                evidence.bad_answers = 0
                 if result.waiting is not None:
-                    known.asked_at = at - result.waiting
-                elif known.unanswered == 1:
+                    evidence.asked_at = at - result.waiting
+                elif evidence.unanswered == 1:
                     # The probe could not connect. Only an answer of the host after this time shows that it is
                     # up.
-                    known.asked_at = at
+                    evidence.asked_at = at
                 if result.host_age is not None:
                     # The connection succeeded, so the port is open. The run of contacts goes on too, because
                     # a node with a busy main loop still answers heartbeats. If the whole process hangs, the
@@ -784,26 +789,26 @@ class Member:
                     self._reset_refusals()
                     return
             case Outcome.BAD_ANSWER:
-                known.bad_answers += 1
-                known.unanswered = 0
+                evidence.bad_answers += 1
+                evidence.unanswered = 0
                 self._reset_refusals()
-                if known.bad_answers == 1:
+                if evidence.bad_answers == 1:
                     self._first_bad_answer_at = at
                 if result.kind is ProbeKind.RAFT and not result.other_id and self._add_opaque(at, thresholds):
                     return
             case Outcome.REFUSED:
-                known.opaque_at = NEVER
+                evidence.opaque_at = NEVER
                 self._refused_at = at
-                known.unanswered = known.bad_answers = 0
-                known.refusals += 1
-                if known.refusals == 1:
-                    known.first_refusal_at = at
-                known.last_refusal_at = at
+                evidence.unanswered = evidence.bad_answers = 0
+                evidence.refusals += 1
+                if evidence.refusals == 1:
+                    evidence.first_refusal_at = at
+                evidence.last_refusal_at = at
             case _:
                 return
         # A failed probe ends the run of contacts only if the port is known to be the member's.
-        if known.is_own_port:
-            known.run_first_at = NEVER
+        if evidence.is_own_port:
+            evidence.run_first_at = NEVER
 
     def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
         """Record that a process closed a probe without an answer. Return whether that is a contact.
@@ -812,17 +817,17 @@ class Member:
         counts as a contact only if other evidence shows that the member has run within ``gone_after``, and
         since the last refusal.
         """
-        known = self.evidence
-        alive_at = max(known.reported_at, known.status_at, self._own_sidecar_contact_at)
+        evidence = self.evidence
+        alive_at = max(evidence.reported_at, evidence.status_at, self._own_sidecar_contact_at)
         if alive_at - self._first_bad_answer_at >= thresholds.suspect_after:
             # The member runs, but its port now rejects the probes, for example after a new certificate.
-            known.path_proven = False
-        if known.path_proven:
+            evidence.path_proven = False
+        if evidence.path_proven:
             return False
-        known.opaque_at = at
+        evidence.opaque_at = at
         if alive_at <= self._refused_at or at - alive_at >= thresholds.gone_after:
             return False
-        known.vouched_at = at
+        evidence.vouched_at = at
         self._add_contact(at, thresholds)
         return True
 
@@ -834,19 +839,19 @@ class Member:
         a ``refusal_span``. A ``forgeable`` contact can't cancel the refusals of a port that is known to be
         the member's.
         """
-        known = self.evidence
-        contradicts = not (forgeable and known.is_own_port)
-        if known.refusals and contradicts and at - known.first_refusal_at > thresholds.refusal_span / 2:
-            known.path_proven, known.vouched_at = False, NEVER
+        evidence = self.evidence
+        contradicts = not (forgeable and evidence.is_own_port)
+        if evidence.refusals and contradicts and at - evidence.first_refusal_at > thresholds.refusal_span / 2:
+            evidence.path_proven, evidence.vouched_at = False, NEVER
             self._reset_refusals()
         self._add_contact(at, thresholds)
 
     def _add_contact(self, at: float, thresholds: Thresholds) -> None:
-        known = self.evidence
-        known.contact_at = max(known.contact_at, at)
-        if known.run_first_at == NEVER or at - known.run_last_at >= thresholds.suspect_after:
-            known.run_first_at = known.run_last_at = at
-        known.run_last_at = max(at, known.run_last_at)
+        evidence = self.evidence
+        evidence.contact_at = max(evidence.contact_at, at)
+        if evidence.run_first_at == NEVER or at - evidence.run_last_at >= thresholds.suspect_after:
+            evidence.run_first_at = evidence.run_last_at = at
+        evidence.run_last_at = max(at, evidence.run_last_at)
 
     def _reset_refusals(self) -> None:
         self.evidence.refusals = 0

@@ -220,8 +220,8 @@ class Members(dict[str, Member]):
 
     def named(self, server: Server) -> Server:
         """Return ``server`` with a name: its own, or else the one that is already known for its id."""
-        known = self.get(server.id) or self._remembered.get(server.id)
-        return server if server.name or known is None else replace(server, name=known.server.name)
+        member = self.get(server.id) or self._remembered.get(server.id)
+        return server if server.name or member is None else replace(server, name=member.server.name)
 
     def _forget(self, peer: str) -> None:
         del self[peer]

@@ -45,13 +45,13 @@ def main_loop_silence(member: Member, now: float) -> float | None:
 
     If the main loop has never answered a Raft probe, return the seconds since this sidecar began to probe it.
     """
-    known = member.evidence
-    is_silent = member.hangs or known.unanswered > 0
-    if known.main_loop_at > NEVER:
-        is_current = is_silent or member.heard_at - known.main_loop_at < _MAIN_LOOP_GAP
-        return age(known.main_loop_at, now) if is_current else None
-    is_asked = member.probes[ProbeKind.RAFT].total > 0 and known.opaque_at == known.vouched_at == NEVER
-    return now - known.armed_at if is_asked and (is_silent or member.heard_at == NEVER) else None
+    evidence = member.evidence
+    is_silent = member.hangs or evidence.unanswered > 0
+    if evidence.main_loop_at > NEVER:
+        is_current = is_silent or member.heard_at - evidence.main_loop_at < _MAIN_LOOP_GAP
+        return age(evidence.main_loop_at, now) if is_current else None
+    is_asked = member.probes[ProbeKind.RAFT].total > 0 and evidence.opaque_at == evidence.vouched_at == NEVER
+    return now - evidence.armed_at if is_asked and (is_silent or member.heard_at == NEVER) else None
 
 
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:

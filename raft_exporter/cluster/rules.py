@@ -184,7 +184,7 @@ RULES: Final = (
     Rule(
         State.SUSPECT,
         Reason.BAD_ANSWER,
-        lambda f: f.is_replaced,
+        lambda f: f.has_other_process,
         "Another process answers at an address where this member answered before.",
     ),
     Rule(

@@ -289,9 +289,11 @@ class ClusterState:
 
     def _named_configuration(self) -> Configuration | None:
         """Return the configuration with all known names, even those that only a report had."""
-        known = self.configuration
+        configuration = self.configuration
         return (
-            None if known is None else replace(known, servers=tuple(map(self.members.named, known.servers)))
+            None
+            if configuration is None
+            else replace(configuration, servers=tuple(map(self.members.named, configuration.servers)))
         )
 
     def remember(self, now: float) -> Memory:
@@ -338,8 +340,8 @@ class ClusterState:
         """
         if self.configuration is None or report.configuration is None or not report.configuration.servers:
             return False
-        known = {(server.id, server.address) for server in self.configuration.servers}
-        return known.isdisjoint((server.id, server.address) for server in report.configuration.servers)
+        own_servers = {(server.id, server.address) for server in self.configuration.servers}
+        return own_servers.isdisjoint((server.id, server.address) for server in report.configuration.servers)
 
     def shown_state(self, peer: str) -> State:
         """Return the state to show for a member. An override takes precedence over the detected state."""
@@ -528,7 +530,7 @@ class ClusterState:
             if reached == len(voters) or now - self._reachable_since >= 2 * self.thresholds.suspect_after:
                 self.isolated, self.resumed_at = False, now
                 for member in self.members.values():
-                    member.rearm(now if self._reachable_since == NEVER else self._reachable_since)
+                    member.restart_watch(now if self._reachable_since == NEVER else self._reachable_since)
 
     def _resume(self, _: SidecarPaused, now: float) -> None:
         """Handle the end of a pause of the sidecar: drop the reports, and restart the times without contact.
@@ -540,7 +542,7 @@ class ClusterState:
         self.reports.keep_only(())
         if not self.isolated:
             for member in self.members.values():
-                member.rearm(now)
+                member.restart_watch(now)
 
     def _installing_snapshot(self, now: float) -> bool:
         status = self.recent_status(now)
@@ -586,7 +588,7 @@ class ClusterState:
         for row in report.members:
             was_probed = row.raft is not None and row.peer != report.reporter
             if (row.port_answered or was_probed) and (member := self.members.get(row.peer)):
-                member.trust_silence()
+                member.note_port_answered()
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
         if other.peer in self.members:
@@ -836,7 +838,7 @@ class ClusterState:
         self._held_configuration = configuration if self.configuration and self._lacks_leader(now) else None
         if self._held_configuration is not None:
             return
-        known, self.configuration, self._departed = self.configuration, configuration, set()
+        previous, self.configuration, self._departed = self.configuration, configuration, set()
         # Keep the address at which the node runs if the new configuration has moved its id elsewhere.
         was_here = self.own is not None and node.opinion.address in {
             self.own.server.address,
@@ -844,10 +846,10 @@ class ClusterState:
         }
         new = next((server.address for server in configuration.servers if server.id == node.id), "")
         node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
-        if known is None or configuration.servers != known.servers:
+        if previous is None or configuration.servers != previous.servers:
             # An isolation may end at once, because the voters have changed, and not the network.
             self._reachable_since = NEVER
-        self._update_members(now, grace=None if known is None else self.thresholds.join_grace)
+        self._update_members(now, grace=None if previous is None else self.thresholds.join_grace)
 
     def _update_members(self, now: float, grace: float | None = None) -> None:
         """Update the members from the Raft configuration, else the static members, else the stored ones.

@@ -147,8 +147,8 @@ def _own_peer(config: Config) -> PeerConfig | None:
     address = same_address_key(node.raft) if node.raft else None
     for peer in config.peers:
         if peer.id and peer.address:
-            known = {peer.id: node.id, same_address_key(peer.address): address}
-            if any(known.values()) and all(value in {None, key} for key, value in known.items()):
+            own_by_key = {peer.id: node.id, same_address_key(peer.address): address}
+            if any(own_by_key.values()) and all(value in {None, key} for key, value in own_by_key.items()):
                 return peer
     return None
 
@@ -222,12 +222,12 @@ def _check_system(node: NodeConfig, faults: Faults) -> None:
         faults.add("node.api.write_probe", f"expected false for {shown(system)}: {NO_WRITE_PROBE}")
 
 
-def _check_once(seen: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:
+def _check_once(paths: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:
     """Report an error if the value ``key`` at ``path`` has already appeared at another path.
 
-    ``seen`` has the first path of each value, and is updated. ``text`` is the value as the error shows it.
+    ``paths`` has the first path of each value, and is updated. ``text`` is the value as the error shows it.
     """
-    first = seen.setdefault(key, path)
+    first = paths.setdefault(key, path)
     if first != path:
         faults.add(path, f"expected another {path.rpartition('.')[2]} than {first}, got {shown(text)} again")
 

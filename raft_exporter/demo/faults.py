@@ -121,8 +121,8 @@ class NodeFaults:
             return ", ".join(answer + healed) or "no node has a fault"
         node = nodes.get(name)
         if action not in self._actions or node is None:
-            known = f"an action ({', '.join(self._actions)}) and a node ({', '.join(nodes)})"
-            raise DemoError(f"expected {known}, got {command.strip()!r}")
+            expected = f"an action ({', '.join(self._actions)}) and a node ({', '.join(nodes)})"
+            raise DemoError(f"expected {expected}, got {command.strip()!r}")
         if refusal := self._refusal(action, node):
             raise DemoError(refusal)
         happened = self._actions[action](node)

@@ -109,13 +109,13 @@ class Stopwatch:
 
     def __init__(self, at: float, views: Views) -> None:
         self._at = at
-        self._known = _present(views)
+        self._earlier_problems = _present(views)
         self.detected_at: float | None = None
 
     def describe(self, now: float, views: Views) -> str:
         """Return when the problem was detected."""
         if self.detected_at is None:
-            if _present(views) <= self._known:
+            if _present(views) <= self._earlier_problems:
                 return "Not detected yet."
             self.detected_at = now
         return f"Detected after {self.detected_at - self._at:.1f} s."

@@ -98,34 +98,34 @@ class Absences:
         During an outage, it is possible that no sidecar knows that id.
         """
 
-    def update(self, seen: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
+    def update(self, inputs: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
         """Update the absence and the wait of each member.
 
         ``firing`` are the problems that this sidecar has found itself. ``fired`` are the problems in its
         ledger, which show whether there is an outage.
         """
-        now, expected = seen.now, seen.state.expected
+        now, expected = inputs.now, inputs.state.expected
         self._seen_back &= expected
         self._overdue &= expected
-        self._outage.update(seen, fired)
+        self._outage.update(inputs, fired)
         for peer in expected:
-            self._follow(seen, peer)
-        for received in seen.known.reports_within(seen.state.thresholds.gone_after).values():
+            self._follow(inputs, peer)
+        for received in inputs.voter_input.reports_within(inputs.state.thresholds.gone_after).values():
             for row in received.assessment.absences:
-                if row.peer in expected or row.peer in self._clocks or row.peer == seen.state.node.id:
+                if row.peer in expected or row.peer in self._clocks or row.peer == inputs.state.node.id:
                     self._adopt(row, received.at)
         self._clocks = {peer: each for peer, each in self._clocks.items() if now - each.away_at < _SETTLED}
-        self._update_waits(seen)
+        self._update_waits(inputs)
         back = (peer for peer, clock in self._clocks.items() if clock.away_at < now)
-        self.returned = {peer for peer in back if _may_wait(seen, peer)}
+        self.returned = {peer for peer in back if _may_wait(inputs, peer)}
         self._stopping_until = {
             peer: self._stopping_until.get(peer, now + _STOPPING)
-            for peer in seen.absent
-            if _may_wait(seen, peer)
+            for peer in inputs.absent
+            if _may_wait(inputs, peer)
         }
-        self._voters = {member.server.id for member in seen.state.members.voters}
-        self._remaining, self._vacant = remaining_voters(seen), set(seen.state.roster.vacancies)
-        self._update_unnamed(seen)
+        self._voters = {member.server.id for member in inputs.state.members.voters}
+        self._remaining, self._vacant = remaining_voters(inputs), set(inputs.state.roster.vacancies)
+        self._update_unnamed(inputs)
         self._note_notifying([each for each in firing.values() if not self.wait_of(each, now)], now)
 
     def waiting(self, now: float) -> dict[str, float]:
@@ -159,24 +159,24 @@ class Absences:
             if clock.began is not None
         )
 
-    def _update_waits(self, seen: CheckInput) -> None:
+    def _update_waits(self, inputs: CheckInput) -> None:
         """Compute when each member's restart time ends.
 
         While an outage pages, the restart time starts again for each member that still had time left when the
         outage began.
         """
-        for peer, clock in self._clocks.items() if self._outage.paged_at == seen.now else ():
-            if self._is_in_time(seen, peer, clock.began):
-                clock.began = seen.now
-        before, own = self._notify_at, seen.state.node.id or ""
-        self._notify_at = {peer: _notify_at(seen, peer, clock) for peer, clock in self._clocks.items()}
+        for peer, clock in self._clocks.items() if self._outage.paged_at == inputs.now else ():
+            if self._is_in_time(inputs, peer, clock.began):
+                clock.began = inputs.now
+        before, own = self._notify_at, inputs.state.node.id or ""
+        self._notify_at = {peer: _notify_at(inputs, peer, clock) for peer, clock in self._clocks.items()}
         if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
             # The outage is only suspected, so this sidecar may just be cut off. No other sidecar can then end
             # the wait of this node's problems. So this node keeps its earlier deadline, and gets no new
             # restart time.
             self._notify_at[own] = before[own]
 
-    def _is_in_time(self, seen: CheckInput, peer: str, began: float | None) -> bool:
+    def _is_in_time(self, inputs: CheckInput, peer: str, began: float | None) -> bool:
         """Return whether a member still had restart time left when the last outage began.
 
         ``began`` is the start of its absence, or None if that is unknown. The member counts as in time unless
@@ -185,22 +185,22 @@ class Absences:
         if peer in self._overdue:
             return False
         if began is not None:
-            return self._outage.began_at - began < seen.sidecar.restart_time
+            return self._outage.began_at - began < inputs.sidecar.restart_time
         # The start of the absence is unknown. But the database may have kept the time of the member's last
         # state change from before this sidecar started. Use that time instead.
-        member = seen.state.members.get(peer)
-        long_ago = seen.state.started_at - seen.sidecar.restart_time
+        member = inputs.state.members.get(peer)
+        long_ago = inputs.state.started_at - inputs.sidecar.restart_time
         return member is not None and member.detected.since > long_ago
 
-    def _update_unnamed(self, seen: CheckInput) -> None:
+    def _update_unnamed(self, inputs: CheckInput) -> None:
         """Set the end of the restart time for this node, while the node has not reported its id.
 
         The restart time counts from ``_introduced_at``, or else from the sidecar's start.
         """
-        if self._introduced_at is None and seen.sidecar.introduction.id:
-            self._introduced_at = seen.now
-        began = seen.state.started_at if self._introduced_at is None else self._introduced_at
-        self._unnamed_until = began + seen.sidecar.restart_time if _is_new(seen) else NEVER
+        if self._introduced_at is None and inputs.sidecar.introduction.id:
+            self._introduced_at = inputs.now
+        began = inputs.state.started_at if self._introduced_at is None else self._introduced_at
+        self._unnamed_until = began + inputs.sidecar.restart_time if _is_new(inputs) else NEVER
 
     def _note_notifying(self, problems: Collection[Problem], now: float) -> None:
         """Remember which problems notify, and which members are overdue.
@@ -240,33 +240,33 @@ class Absences:
                 return ends[peer]
         return NEVER
 
-    def _follow(self, seen: CheckInput, peer: str) -> None:
+    def _follow(self, inputs: CheckInput, peer: str) -> None:
         """Start or continue the clock of a member that is away, or note that the member is back."""
-        if not _is_out(seen, peer) and is_back(seen, peer):
+        if not _is_out(inputs, peer) and is_back(inputs, peer):
             self._seen_back.add(peer)
             self._overdue.discard(peer)
         elif peer in self._clocks:
-            self._clocks[peer].away_at = seen.now
-        elif _has_stopped(seen, peer):
-            self._clocks[peer] = _Clock(self._beginning(seen, peer), seen.now)
+            self._clocks[peer].away_at = inputs.now
+        elif _has_stopped(inputs, peer):
+            self._clocks[peer] = _Clock(self._beginning(inputs, peer), inputs.now)
 
-    def _beginning(self, seen: CheckInput, peer: str) -> float | None:
+    def _beginning(self, inputs: CheckInput, peer: str) -> float | None:
         """Return the time from which the restart time of a newly found absence counts. None if unknown.
 
         Usually, that is when the member stopped. But a sidecar that was isolated, or did not know the
         members, finds an absence only after the outage. The time then counts from the end of that outage.
         """
-        stopped_at, outage_at = self._stopped_at(seen, peer), self._outage.seen_at
-        if outage_at == NEVER or not self._is_in_time(seen, peer, None):
+        stopped_at, outage_at = self._stopped_at(inputs, peer), self._outage.seen_at
+        if outage_at == NEVER or not self._is_in_time(inputs, peer, None):
             return stopped_at
         return outage_at if stopped_at is None else max(stopped_at, self._outage.paged_at)
 
-    def _stopped_at(self, seen: CheckInput, peer: str) -> float | None:
+    def _stopped_at(self, inputs: CheckInput, peer: str) -> float | None:
         """Return when a member stopped. None if this sidecar has never seen it work, and it is not new."""
-        member = seen.state.members.get(peer)
+        member = inputs.state.members.get(peer)
         if peer not in self._seen_back:
-            return seen.now if member and member.grace_until > seen.now else None
-        return seen.now if member is None else seen.now - member.without_contact(seen.now)
+            return inputs.now if member and member.grace_until > inputs.now else None
+        return inputs.now if member is None else inputs.now - member.without_contact(inputs.now)
 
     def _adopt(self, row: ReportedAbsence, at: float) -> None:
         """Merge an absence from a report that was written at the observed time ``at``."""
@@ -281,44 +281,44 @@ def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
     return problem.key, frozenset(problem.members)
 
 
-def _is_new(seen: CheckInput) -> bool:
+def _is_new(inputs: CheckInput) -> bool:
     """Return whether the server has not been ready since this sidecar started, as in a new pod."""
-    return seen.state.node.id is None and is_server_down(seen)
+    return inputs.state.node.id is None and is_server_down(inputs)
 
 
-def _is_out(seen: CheckInput, peer: str) -> bool:
+def _is_out(inputs: CheckInput, peer: str) -> bool:
     """Return whether the server ``peer`` has left a vacant seat, or ``peer`` is this node and is isolated.
 
     Both count as away, although the state of the member can be ``online``.
     """
-    state = seen.state
+    state = inputs.state
     return peer in state.roster.vacancies or (peer == state.node.id and state.isolated)
 
 
-def _has_stopped(seen: CheckInput, peer: str) -> bool:
+def _has_stopped(inputs: CheckInput, peer: str) -> bool:
     """Return whether a member is down, unreachable, sealed or new, or has left the cluster.
 
     A hung member has not stopped: its process still runs, so no restart explains its state.
     """
-    state = seen.state
-    if _is_out(seen, peer):
+    state = inputs.state
+    if _is_out(inputs, peer):
         return not (peer in state.members and state.members[peer].hangs)
-    member, voter = state.members[peer], seen.voters.get(peer)
-    has_failed = member.failed_since(seen.now - state.thresholds.suspect_after)
+    member, voter = state.members[peer], inputs.voters.get(peer)
+    has_failed = member.failed_since(inputs.now - state.thresholds.suspect_after)
     works = voter is not None and voter.takes_part
     return (has_failed or member.detected.state is State.OFFLINE) and not (member.hangs or works)
 
 
-def _may_wait(seen: CheckInput, peer: str) -> bool:
+def _may_wait(inputs: CheckInput, peer: str) -> bool:
     """Return whether a member can get the restart time. A full disk or a crash loop is not a restart."""
-    is_no_restart = peer in seen.faults.full_disk or seen.absent.get(peer) is Absence.REPEATED
-    return bool(seen.sidecar.restart_time) and not is_no_restart
+    is_no_restart = peer in inputs.faults.full_disk or inputs.absent.get(peer) is Absence.REPEATED
+    return bool(inputs.sidecar.restart_time) and not is_no_restart
 
 
-def _notify_at(seen: CheckInput, peer: str, clock: _Clock) -> float:
+def _notify_at(inputs: CheckInput, peer: str, clock: _Clock) -> float:
     """Return when a member's wait ends. An absence of unknown age waits only for the first reports."""
-    if not _may_wait(seen, peer):
+    if not _may_wait(inputs, peer):
         return NEVER
     if clock.began is None:
-        return seen.state.started_at + FIRST_REPORTS
-    return clock.began + seen.sidecar.restart_time
+        return inputs.state.started_at + FIRST_REPORTS
+    return clock.began + inputs.sidecar.restart_time

@@ -95,9 +95,9 @@ class Maintenance:
         """
         return tuple(self._away_at)
 
-    def update(self, seen: CheckInput) -> None:
+    def update(self, inputs: CheckInput) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
-        state, now = seen.state, seen.now
+        state, now = inputs.state, inputs.now
         active = _active(state, now)
         recent = {key: at for key, at in self._requested_at.items() if now - at < CLOCK_DIFFERENCE}
         self._requested_at = recent | {(override.peer, override.set_at): now for override in active}
@@ -108,8 +108,8 @@ class Maintenance:
         self._away_at = {key: at for key, at in self._away_at.items() if key in overrides}
         for key, override in overrides.items():
             if key in self._away_at:
-                self._away_at[key] = self._away_at[key] if is_back(seen, override.peer) else now
-            elif override.until_online and _has_restarted(seen, override, self._starts[key]):
+                self._away_at[key] = self._away_at[key] if is_back(inputs, override.peer) else now
+            elif override.until_online and _has_restarted(inputs, override, self._starts[key]):
                 self._away_at[key] = now
         settled = _SETTLED + state.thresholds.heartbeat_timeout
         self.finished = {key for key, at in self._away_at.items() if now - at > settled}
@@ -188,22 +188,22 @@ def _shared(reports: Iterable[ReceivedReport]) -> Iterator[ReportedOverride]:
     return (override for received in sharing for override in received.assessment.overrides)
 
 
-def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) -> bool:
+def _has_restarted(inputs: CheckInput, override: ReportedOverride, start: _Start) -> bool:
     """Return whether there is evidence that the member of a maintenance has begun its restart.
 
     Timed-out probes alone are not enough, because packets can be lost. A new sidecar beside the member is not
     enough either. Both together count as a reboot.
     """
-    state, member = seen.state, seen.state.members[override.peer]
+    state, member = inputs.state, inputs.state.members[override.peer]
     if member.detected.state in DOWN or member.failed_since(start.at):
         return True
     # This sidecar's own node has begun its restart if the host has booted since the override was set, or if
     # the API port is closed.
     if member is state.own and (
-        seen.sidecar.booted_at > override.set_at or state.node.closed_since is not None
+        inputs.sidecar.booted_at > override.set_at or state.node.closed_since is not None
     ):
         return True
-    reports = state.reports.credible(state.thresholds, seen.now)
+    reports = state.reports.credible(state.thresholds, inputs.now)
     if any(
         (override.peer, override.set_at) in received.assessment.restarted for received in reports.values()
     ):
@@ -215,11 +215,11 @@ def _has_restarted(seen: CheckInput, override: ReportedOverride, start: _Start) 
     return is_new and _timeouts(member) > start.timeouts
 
 
-def is_back(seen: CheckInput, peer: str) -> bool:
+def is_back(inputs: CheckInput, peer: str) -> bool:
     """Return whether a member is online, follows the leader, and has caught up."""
-    log, voter = seen.trends.log, seen.voters.get(peer)
+    log, voter = inputs.trends.log, inputs.voters.get(peer)
     has_caught_up = peer not in log.returning and (log.behind.get(peer) or 0.0) <= CAUGHT_UP
-    is_online = seen.state.members[peer].detected.state is State.ONLINE
+    is_online = inputs.state.members[peer].detected.state is State.ONLINE
     return is_online and has_caught_up and (voter is None or voter.takes_part)
 
 

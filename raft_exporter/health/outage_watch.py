@@ -48,34 +48,34 @@ class OutageWatch:
         """
         self._has_seen_leader = False
 
-    def update(self, seen: CheckInput, fired: Collection[Problem]) -> None:
+    def update(self, inputs: CheckInput, fired: Collection[Problem]) -> None:
         """Update the times from ``fired``, the agreed and the suspected problems of the last verdict.
 
         A muted outage does not count, because it does not page.
         """
         firing = [problem for problem in fired if problem.phase is Phase.FIRING]
         is_proven = any(problem.pages and problem.blocks_writes for problem in firing)
-        self.is_suspected = not is_proven and any(_suggests_outage(seen, problem) for problem in firing)
-        self._has_seen_leader |= bool(seen.leader.exists or seen.known.any_leader)
+        self.is_suspected = not is_proven and any(_suggests_outage(inputs, problem) for problem in firing)
+        self._has_seen_leader |= bool(inputs.leader.exists or inputs.voter_input.any_leader)
         # The first leader ends a cold start, which counts as an outage that has paged. That does not apply
         # while this server is still down: the cluster may then have had a leader all the time.
-        has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(seen)
+        has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(inputs)
         lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
         if self._lasts:
-            self.began_at, self.seen_at = self.began_at if lasted else seen.now, seen.now
-            if is_proven or has_started or seen.now - self.began_at >= _SURELY_SCRAPED:
-                self.paged_at = seen.now
-        was_down = self.is_cold_start or is_server_down(seen) or seen.leader.exists is False
+            self.began_at, self.seen_at = self.began_at if lasted else inputs.now, inputs.now
+            if is_proven or has_started or inputs.now - self.began_at >= _SURELY_SCRAPED:
+                self.paged_at = inputs.now
+        was_down = self.is_cold_start or is_server_down(inputs) or inputs.leader.exists is False
         self.is_cold_start = was_down and not self._has_seen_leader
 
 
-def is_server_down(seen: CheckInput) -> bool:
+def is_server_down(inputs: CheckInput) -> bool:
     """Return whether the server beside this sidecar is sealed, or does not run."""
-    return seen.sidecar.is_sealed or seen.sidecar.node_failure == "refused"
+    return inputs.sidecar.is_sealed or inputs.sidecar.node_failure == "refused"
 
 
-def _suggests_outage(seen: CheckInput, problem: Problem) -> bool:
+def _suggests_outage(inputs: CheckInput, problem: Problem) -> bool:
     """Return whether a problem is an unproven outage: no majority works, or this node is isolated."""
     if problem.check is NODE_ISOLATED:
-        return problem.own and QUORUM_LOST.name not in seen.sidecar.disabled
+        return problem.own and QUORUM_LOST.name not in inputs.sidecar.disabled
     return problem.pages and problem.check.means_no_majority

@@ -25,7 +25,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.alerts.prometheus_series import Published
+from raft_exporter.health.alerts.prometheus_series import ExportedAlerts
 from raft_exporter.health.alerts.repair import Repairs
 from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.alerts.witness import Witness, witness_of
@@ -75,7 +75,7 @@ class HealthChecks:
     def __init__(self) -> None:
         self.findings = Findings()
         self.ledger = Ledger()
-        self.published = Published()
+        self.exported = ExportedAlerts()
         self.repairs = Repairs()
         self.maintenance = Maintenance()
         self.absences = Absences()
@@ -155,13 +155,13 @@ class HealthChecks:
         self.sidecar, self._updated_at, self.measured, self.probed = sidecar, now, (), None
         try:
             self._trends.update(state, now, sidecar, paged_at=self.ledger.last_fired(_has_own_page, now))
-            seen = self._seen(state, now)
-            self.findings.update(seen, self.ledger.open)
-            self.maintenance.update(seen)
-            self.absences.update(seen, self.findings.firing, self.ledger.fired.values())
+            inputs = self._check_input(state, now)
+            self.findings.update(inputs, self.ledger.open)
+            self.maintenance.update(inputs)
+            self.absences.update(inputs, self.findings.firing, self.ledger.fired.values())
             stuck_since = self._trends.state_machine.stuck_since
             self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
-            return self._enter_verdict(seen)
+            return self._enter_verdict(inputs)
         # A bug must not end the process. All sidecars see the same cluster, so they would all hit the bug,
         # and exit together.
         except Exception as error:
@@ -179,8 +179,8 @@ class HealthChecks:
 
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
         """Return the standing of each voter as this sidecar sees it, before the vote."""
-        known = VoterInput.of(state, now)
-        return voters_of(known, self.log, self._faults(known))
+        voter_input = VoterInput.of(state, now)
+        return voters_of(voter_input, self.log, self._faults(voter_input))
 
     def signs(self, state: ClusterState, now: float) -> ObservedSigns:
         """Return the signs of causes that any sidecar observes."""
@@ -226,7 +226,7 @@ class HealthChecks:
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
         """Return how much this sidecar knows about its cluster."""
-        has_suspected = self.published.has_suspected(verdict.vote.now)
+        has_suspected = self.exported.has_suspected(verdict.vote.now)
         return witness_of(state, verdict, started=self.findings.has_started, has_suspected=has_suspected)
 
     def ending(self, now: float) -> list[Problem]:
@@ -234,7 +234,7 @@ class HealthChecks:
         return [
             problem
             for key, problem in self.ledger.resolved.items()
-            if problem.notified_at is not None and self.published.fires_until.get(key, NEVER) > now
+            if problem.notified_at is not None and self.exported.fires_until.get(key, NEVER) > now
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
@@ -244,9 +244,9 @@ class HealthChecks:
         One outage can consist of several problems. For example, two hosts fail, and return sealed. The
         sidecar then finds the lost quorum a second time, although no write has worked in between.
         """
-        began = self.published.resolutions.outage_start
-        is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
-        return began if is_outage and began is not None else problem.since
+        began = self.exported.resolutions.outage_start
+        ends_start_wait = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
+        return began if ends_start_wait and began is not None else problem.since
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""
@@ -255,31 +255,31 @@ class HealthChecks:
 
     def outvoted(self, now: float) -> list[Problem]:
         """Return the problems of this sidecar that the others have not confirmed for a minute."""
-        agreed = {*self.published.series, *self.ledger.fired}
+        agreed = {*self.exported.series, *self.ledger.fired}
         return [
             problem
             for problem in self.active
             if problem.key not in agreed and now - problem.since >= problem.raise_after + _DISSENT_AFTER
         ]
 
-    def _seen(self, state: ClusterState, now: float) -> CheckInput:
+    def _check_input(self, state: ClusterState, now: float) -> CheckInput:
         """Return the input of the checks at the observed time ``now``."""
-        known = VoterInput.of(state, now)
-        faults = self._faults(known)
+        voter_input = VoterInput.of(state, now)
+        faults = self._faults(voter_input)
         return CheckInput(
             state,
             now,
-            known,
+            voter_input,
             self.sidecar,
             self._trends,
-            voters_of(known, self.log, faults),
+            voters_of(voter_input, self.log, faults),
             faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
             outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
             other_outage_at=self.ledger.last_fired(_besides_unresponsive, now),
         )
 
-    def _faults(self, known: VoterInput) -> MemberFaults:
+    def _faults(self, voter_input: VoterInput) -> MemberFaults:
         """Return the faults that lower a voter's standing. Most are problems from the previous update."""
 
         def members(check: HealthCheck) -> set[str]:
@@ -292,7 +292,7 @@ class HealthChecks:
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
             raft_uses_api_certificate=self.sidecar.profile.raft_uses_api_certificate,
-            not_applying=not_applying(known, self._trends),
+            not_applying=not_applying(voter_input, self._trends),
             unverified={
                 problem.peer
                 for problem in self.ledger.open.values()
@@ -300,12 +300,12 @@ class HealthChecks:
             },
         )
 
-    def _enter_verdict(self, seen: CheckInput) -> tuple[list[Problem], list[Problem]]:
+    def _enter_verdict(self, inputs: CheckInput) -> tuple[list[Problem], list[Problem]]:
         """Compute the verdict, and pass it to the meters, the alert series and the ledger.
 
         Return the problems that have begun to fire, and those that have ended.
         """
-        state, now = seen.state, seen.now
+        state, now = inputs.state, inputs.now
         is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
         if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
@@ -321,8 +321,8 @@ class HealthChecks:
         witness = self.witness(state, verdict)
         lost = self._loss_by_isolation(state, now)
         departed = [received.assessment.departed for received in verdict.vote.recent.values()]
-        self.published.update(notices, witness, lost, now, others=verdict.vote.covering, departed=departed)
-        self.published.conclude(seen, verdict, self.probe_meter.latest)
+        self.exported.update(notices, witness, lost, now, others=verdict.vote.inhibiting, departed=departed)
+        self.exported.conclude(inputs, verdict, self.probe_meter.latest)
         self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
@@ -339,7 +339,7 @@ class HealthChecks:
 
     def _is_quiet(self, state: ClusterState) -> bool:
         """Return whether no sidecar has a problem or had one lately, and the write probes show no outage."""
-        if self.findings.firing or self.findings.pending or self.published.series or not self.ledger.is_empty:
+        if self.findings.firing or self.findings.pending or self.exported.series or not self.ledger.is_empty:
             return False
         if self._trends.probes.interrupted_since is not None or self.probe_meter.is_blocked:
             return False
@@ -373,15 +373,19 @@ class HealthChecks:
         Just after a start, a pause or an isolation, the evidence can be old. The sidecar then reports that it
         can't tell for any check, and does not report that any voter counts.
         """
-        findings, known, has_just_woken = self.findings, VoterInput.of(state, now), state.has_just_woken(now)
+        findings, voter_input, has_just_woken = (
+            self.findings,
+            VoterInput.of(state, now),
+            state.has_just_woken(now),
+        )
         reasons = (
             dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP) if has_just_woken else findings.cant_tell.checks
         )
         at_risk = findings.firing.get((QUORUM_AT_RISK.name, ""))
-        fresh = {known.own_id or "", *known.reports_within(state.thresholds.suspect_after)}
+        fresh = {voter_input.own_id or "", *voter_input.reports_within(state.thresholds.suspect_after)}
         return Assessment(
-            leader=known.leader.id or "",
-            leaderless=known.is_leaderless,
+            leader=voter_input.leader.id or "",
+            leaderless=voter_input.is_leaderless,
             voters=tuple(
                 ReportedVoter(peer, voter.standing, voter.absence or "", voter.takes_part)
                 for peer, voter in voters.items()
@@ -400,13 +404,13 @@ class HealthChecks:
             reserved=self.maintenance.reserved,
             restarted=self.maintenance.restarted,
             uptime=now - state.started_at,
-            signs=tuple(own_signs(known, self.sidecar, self._trends)),
-            applies_nothing=applies_nothing(known, self._trends),
+            signs=tuple(own_signs(voter_input, self.sidecar, self._trends)),
+            applies_nothing=applies_nothing(voter_input, self._trends),
             at_risk=tuple(at_risk.members) if at_risk else (),
             absences=self.absences.report(now),
-            covering=self.published.covering(now),
-            departed=self.published.departed(state),
-            outage_age=self.published.resolutions.outage_age(now),
+            inhibiting=self.exported.inhibiting(now),
+            departed=self.exported.departed(state),
+            outage_age=self.exported.resolutions.outage_age(now),
             restart_time=self.sidecar.restart_time,
             write_probe=self.sidecar.write_probe,
             expected_voters=state.roster.configured or 0,

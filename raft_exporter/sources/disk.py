@@ -134,8 +134,8 @@ def _sizes(path: str) -> dict[str, int]:
     for part, names in _PARTS.items():
         with suppress(OSError):
             found = [_size(f"{path}/{folder}/{name}") for folder in _FOLDERS for name in names]
-            if known := [each for each in found if each is not None]:
-                sizes[part] = sum(known)
+            if measured := [each for each in found if each is not None]:
+                sizes[part] = sum(measured)
     return sizes
 
 

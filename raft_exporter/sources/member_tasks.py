@@ -10,10 +10,10 @@ from typing import Final, Generic, Protocol, TypeVar
 from raft_exporter.runtime.tasks import Tasks
 
 MAX_INTERVALS: Final = 1.2
-"""The longest wait that :func:`next_turn` can cause, as a multiple of the interval."""
+"""The longest wait that :func:`next_request_at` can cause, as a multiple of the interval."""
 
 
-def next_turn(now: float, interval: float) -> float:
+def next_request_at(now: float, interval: float) -> float:
     """Return when to send the next request: at the next multiple of ``interval`` that is not too close.
 
     The result is between 0.2 and 1.2 intervals after ``now``. So all tasks of a sidecar send their requests

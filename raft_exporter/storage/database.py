@@ -136,18 +136,18 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         for table in ("writes", "measured_writes")
     )
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
-    known = tuple(each for each in overrides if each.cleared or each.state in FORCED)
+    valid = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
         memory=Memory(node, tuple(members)) if members else None,
         memory_at=at,
-        overrides=known,
+        overrides=valid,
         events=tuple(reversed(entries)),
         writes=tuple(writes),
         measured_writes=tuple(measured),
         roster=next((each for each in rosters if _is_current(each, members)), None),
     )
     bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters
-    return stored, bad + len(overrides) - len(known)
+    return stored, bad + len(overrides) - len(valid)
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:

@@ -111,8 +111,8 @@ class EventRecorder:
 
     def record_override(self, kind: EntryKind, override: Override, name: str) -> None:
         """Record that an override was set, was cleared or has expired. ``name`` is the name of the member."""
-        known = _unless_id(name, override.peer)
-        self._record([self._entry(kind, peer=override.peer, name=known, override=override)])
+        distinct_name = _unless_id(name, override.peer)
+        self._record([self._entry(kind, peer=override.peer, name=distinct_name, override=override)])
 
     def _of(self, transition: Transition, now: float) -> Entry:
         before, after, evidence = transition.before, transition.after, transition.evidence

@@ -422,7 +422,7 @@ def _health_view(
                 problem.check.name,
                 state.name_of(problem.peer) if problem.peer in state.members else problem.name,
             ),
-            ends_in_seconds=health.published.fires_until[problem.key] - now,
+            ends_in_seconds=health.exported.fires_until[problem.key] - now,
             incident="",
             title="",
             text="",

@@ -447,25 +447,25 @@ def _without_port(name: str, member: Member) -> Check:
 
 def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds: Thresholds) -> Check:
     """Return the failed check of a Raft port, with the most likely reason."""
-    known = member.evidence
+    evidence = member.evidence
     if member.other_id:
         hint = "correct the id of the member in the configuration of this sidecar"
         return Check(name, False, f"answers as {member.other_id}", hint)
-    if known.bad_answers and not member.port_answered:
+    if evidence.bad_answers and not member.port_answered:
         hint = "if it speaks Raft, the server hangs: set --probe-port plain; otherwise, embed the observer"
         return Check(name, False, "accepts connections, but has never answered", hint)
-    if known.bad_answers and known.vouched_at > NEVER:
+    if evidence.bad_answers and evidence.vouched_at > NEVER:
         hint = "check that its server and its sidecar are running, and the network's latency"
         return Check(name, False, "open for members only, and no recent report confirms the server", hint)
-    if known.bad_answers:
+    if evidence.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
     # ``refusals`` keeps its value when later probes time out. So report a refusal only if no probe is
     # unanswered.
-    if known.refusals and not known.unanswered:
+    if evidence.refusals and not evidence.unanswered:
         cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
         return Check(name, False, REFUSES, f"the server is {cause}, or a firewall rejects it")
-    if probe_unanswered(known, thresholds):
+    if probe_unanswered(evidence, thresholds):
         return Check(
             name,
             False,

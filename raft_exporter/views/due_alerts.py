@@ -17,7 +17,7 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.problems.inhibition import is_covered
+from raft_exporter.health.problems.inhibition import is_inhibited
 from raft_exporter.health.verdict.write_history import Span, union, without
 from raft_exporter.views.periods import Period, overlapping, pause_at
 
@@ -58,8 +58,8 @@ def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float)
     by_key = _joined(_alerts(problems, pauses))
     due = []
     for key, alerts in by_key.items():
-        covers = (each for other, same in by_key.items() if is_covered(key, other) for each in same)
-        inhibited = union((each.at - _SAME_SCRAPE, each.end + OUTAGE_HELD) for each in covers)
+        inhibiting = (each for other, same in by_key.items() if is_inhibited(key, other) for each in same)
+        inhibited = union((each.at - _SAME_SCRAPE, each.end + OUTAGE_HELD) for each in inhibiting)
         for alert in alerts:
             near = overlapping(inhibited, alert.at, alert.end + 1)
             free = without([(alert.at, max(alert.end, alert.at + 1))], near)

@@ -141,8 +141,8 @@ class Exposition:
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
         """Return the samples, plus a 0 for each series that has ended lately, unless its member is gone."""
         ended, peer = self._ended[metric.name], metric.labels.index("peer")
-        known = {"", self._state.node.id, *self._state.members}
-        ended.keep(lambda labels: labels[peer] in known)
+        valid_ids = {"", self._state.node.id, *self._state.members}
+        ended.keep(lambda labels: labels[peer] in valid_ids)
         return ended.added_to(samples, now)
 
     def _node(self, view: NodeView, now: float) -> Iterator[Family]:

@@ -88,8 +88,8 @@ def report(
         WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
     )
     start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
-    known = [*earlier, *_between_leaders(writes, events)]
-    found = _with_proof(impact(known, start, until, measured), without_majority(events))
+    all_periods = [*earlier, *_between_leaders(writes, events)]
+    found = _with_proof(impact(all_periods, start, until, measured), without_majority(events))
     pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > start]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)

@@ -54,8 +54,8 @@ class SteadyTexts:
         names = set(self._state.names().values()) if texts else set()
         for key, text in texts.items():
             form = key, _FIGURE.sub(lambda found: found[0] if found[0] in names else "", text)
-            known, at = before.get(form, ("", NEVER))
-            self._shown[form] = (known, at) if now - at < _STEADY else (short(text), now)
+            shown, at = before.get(form, ("", NEVER))
+            self._shown[form] = (shown, at) if now - at < _STEADY else (short(text), now)
         return {key: text for (key, _), (text, _) in self._shown.items()}
 
     def causes(self, problems: Iterable[Problem], sidecar: SidecarStatus, now: float) -> list[Sample]:
@@ -93,8 +93,8 @@ class EndedSeries:
     def added_to(self, samples: Iterable[Sample], now: float) -> list[Sample]:
         """Return the samples of a scrape, plus a 0 for each series that has ended lately."""
         values = dict(samples)
-        seen = self._active_at | {labels: now for labels, value in values.items() if value}
-        self._active_at = {labels: at for labels, at in seen.items() if now - at < LOOKBACK}
+        active_at = self._active_at | {labels: now for labels, value in values.items() if value}
+        self._active_at = {labels: at for labels, at in active_at.items() if now - at < LOOKBACK}
         return [(labels, values.get(labels, 0)) for labels in dict.fromkeys([*values, *self._active_at])]
 
 

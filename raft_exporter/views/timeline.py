@@ -59,11 +59,11 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
     for event, reporter in ordered:
         # An event about the sidecar itself, such as its start, is never merged with another one.
         about_itself = event.kind not in _CHECKS and event.peer is None
-        known = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
-        if known is None or about_itself:
+        earlier = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
+        if earlier is None or about_itself:
             moments.append(Moment(event, {reporter: event.at}))
         else:
-            known.reported[reporter] = event.at
+            earlier.reported[reporter] = event.at
     return moments
 
 
@@ -73,7 +73,7 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
     A sidecar that starts or returns reports changes that the others have reported long before. Only the first
     report of each change counts.
     """
-    known: dict[str, str] = {}
+    last_states: dict[str, str] = {}
     leader = None
     for moment in moments:
         event, peer = moment.event, moment.event.peer or ""
@@ -85,10 +85,10 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
             yield event.at, event.text
         elif event.kind is EntryKind.REJOINED:
             yield event.at, f"{listed([*moment.reported])} reaches a majority of the voters again"
-        elif _is_lost(event) and known.get(peer) != State.OFFLINE:
+        elif _is_lost(event) and last_states.get(peer) != State.OFFLINE:
             yield event.at, f"{listed(sorted(moment.reported))} lost contact with {event.name or peer}"
-        elif (state := _state(moment)) and _is_news(state, known.get(peer), event):
-            known[peer] = state
+        elif (state := _state(moment)) and _is_news(state, last_states.get(peer), event):
+            last_states[peer] = state
             yield event.at, _without_former_state(event)
 
 
@@ -112,14 +112,14 @@ def _state(moment: Moment) -> str | None:
     return event.after if event.after in _SETTLED else None
 
 
-def _is_news(state: str, known: str | None, event: Event) -> bool:
-    """Return whether a member's ``state`` deserves a row, given the ``known`` state from its last row."""
-    if known == EntryKind.LEFT:
+def _is_news(state: str, last_state: str | None, event: Event) -> bool:
+    """Return whether a member's ``state`` deserves a row, given the ``last_state`` in its last row."""
+    if last_state == EntryKind.LEFT:
         return state == EntryKind.JOINED
-    if state == State.ONLINE and known in {None, EntryKind.JOINED}:
+    if state == State.ONLINE and last_state in {None, EntryKind.JOINED}:
         # A member that is online is no news, unless it has recovered from a failure before the first event.
         return event.before is State.RECOVERING
-    return state != known and (known, state) != ("sealed", State.OFFLINE)
+    return state != last_state and (last_state, state) != ("sealed", State.OFFLINE)
 
 
 def _without_former_state(event: Event) -> str:

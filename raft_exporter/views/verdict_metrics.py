@@ -107,14 +107,14 @@ class VerdictMetrics:
 
     def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
         """Yield the samples of ``raft_cluster_alert``, and then the outvoted problems, without the link."""
-        published = self._health.published.series
-        titles = self._titles.of({key: series.problem.title for key, series in published.items()}, now)
-        texts = self._texts.of({key: series.problem.text for key, series in published.items()}, now)
-        resolutions = self._resolutions.of({key: each.resolution for key, each in published.items()}, now)
-        missing = verdict.missing.union(*(series.problem.missing_ids for series in published.values()))
-        for key, series in published.items():
+        exported = self._health.exported.series
+        titles = self._titles.of({key: series.problem.title for key, series in exported.items()}, now)
+        texts = self._texts.of({key: series.problem.text for key, series in exported.items()}, now)
+        resolutions = self._resolutions.of({key: each.resolution for key, each in exported.items()}, now)
+        missing = verdict.missing.union(*(series.problem.missing_ids for series in exported.values()))
+        for key, series in exported.items():
             problem = series.problem
-            wholes = [other for other, each in published.items() if _can_stand_for(each, series)]
+            wholes = [other for other, each in exported.items() if _can_stand_for(each, series)]
             main = main_problem(key, wholes, missing)
             words = titles[key], texts[key], *_in_two_labels(problem.step), resolutions[key]
             incident = missing_label(problem), "" if main == key else main[0]

@@ -48,7 +48,7 @@ HTTP_REASONS: Final = (
 REPORT: Final = "/api/v1/report"
 
 _MAX_TOKEN: Final = 4096
-_QUESTION: Final = web.RequestKey("question", VerifiedRequest)
+_SIGNED_REQUEST: Final = web.RequestKey("question", VerifiedRequest)
 """The key under which a request keeps its verified signature, so that the response can be signed too."""
 
 
@@ -182,10 +182,10 @@ class Access:
         is raised. Without a shared secret, the signature is optional.
         """
         token = exchange_token(self.token)
-        known = self._secrets() if self._secrets is not None else () if token is None else (token,)
-        question = verify_request(request.headers.get("Authorization"), known)
-        if question is not None:
-            request[_QUESTION] = question
+        keys = self._secrets() if self._secrets is not None else () if token is None else (token,)
+        signed = verify_request(request.headers.get("Authorization"), keys)
+        if signed is not None:
+            request[_SIGNED_REQUEST] = signed
         elif self._secrets is not None and not self._has_token(request):
             expected = "expected a proof of the secret that the sidecars share"
             raise self._refusal(request, "wrong_proof", expected, f"{SCHEME}, Bearer")
@@ -228,9 +228,9 @@ def came_through_socket(request: web.Request) -> bool:
 async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResponse:
     """Sign the response with the sidecars' shared secret if the request was signed. That includes errors."""
     response = await handler(request)
-    question = request.get(_QUESTION)
-    if question is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):
-        response.headers[HEADER] = question.proof(response.status, response.body)
+    signed = request.get(_SIGNED_REQUEST)
+    if signed is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):
+        response.headers[HEADER] = signed.proof(response.status, response.body)
     return response
 
 

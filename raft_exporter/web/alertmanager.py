@@ -28,7 +28,7 @@ import aiohttp
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.alerts.prometheus_series import AlertSeries, Published
+from raft_exporter.health.alerts.prometheus_series import AlertSeries, ExportedAlerts
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
@@ -96,10 +96,10 @@ class Origin(NamedTuple):
 
 
 def alerts_of(
-    published: Published, state: ClusterState, origin: Origin, now: float, wall: float
+    exported: ExportedAlerts, state: ClusterState, origin: Origin, now: float, wall: float
 ) -> list[dict[str, Any]]:
     """Return the alerts of a sidecar at the observed time ``now``."""
-    return [alert(series, origin, now, wall) for series in published.for_alertmanager(state)]
+    return [alert(series, origin, now, wall) for series in exported.for_alertmanager(state)]
 
 
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:

@@ -66,7 +66,7 @@ class Passwords:
     def __init__(self) -> None:
         self.users: Mapping[str, bytes] = {}
         self._key = secrets.token_bytes(32)
-        self._known: dict[bytes, bool] = {}
+        self._results: dict[bytes, bool] = {}
         self._turns: WeakValueDictionary[str, _Turn] = WeakValueDictionary()
         self._thread = ThreadPoolExecutor(max_workers=1, thread_name_prefix="bcrypt")
 
@@ -78,18 +78,18 @@ class Passwords:
         # The cache key includes the name, because all unknown users have the same dummy hash. A name has no
         # colon, so the key is unambiguous.
         digest = hashlib.blake2b(b"%b%b:%b" % (stored, name.encode(), password), key=self._key).digest()
-        if digest not in self._known:
+        if digest not in self._results:
             turn = self._turns.setdefault(address, _Turn())
             if turn.waiting == MAX_WAITING:
                 return None
             turn.waiting += 1
             try:
                 async with turn:
-                    if digest not in self._known:
+                    if digest not in self._results:
                         await self._compare(digest, password, stored)
             finally:
                 turn.waiting -= 1
-        return self._known[digest] and self.users.get(name) == stored
+        return self._results[digest] and self.users.get(name) == stored
 
     def close(self) -> None:
         """Stop the thread."""
@@ -101,9 +101,9 @@ class Passwords:
             self._thread, bcrypt.checkpw, password, stored
         )
         # When the cache is full, keep only the correct passwords, which are few.
-        if len(self._known) >= MAX_KNOWN:
-            self._known = {each: right for each, right in self._known.items() if right}
-        self._known[digest] = fits
+        if len(self._results) >= MAX_KNOWN:
+            self._results = {each: right for each, right in self._results.items() if right}
+        self._results[digest] = fits
 
     def _highest_cost(self) -> bytes:
         return max((stored[4:6] for stored in self.users.values()), default=b"10")

@@ -108,7 +108,7 @@ class Story:
         verdict = self.health.verdict(self.table, self.now)
         notices = self.health.notices(self.table, verdict, self.now)
         status = self.health.status(self.table, verdict, notices, self.now)
-        direct = self.health.published.for_alertmanager(self.table)
+        direct = self.health.exported.for_alertmanager(self.table)
         return SimpleNamespace(
             **asdict(verdict) | asdict(notices),
             if_it_fails=verdict.if_it_fails,

@@ -38,7 +38,7 @@ def sent(sidecars, seconds):
     for _ in range(seconds):
         for node in sidecars.run(1).stories.keys() - sidecars.stopped:
             health = sidecars[node].health
-            found |= {key for key, series in health.published.series.items() if series.weight >= 2}
+            found |= {key for key, series in health.exported.series.items() if series.weight >= 2}
             found |= {key for key, problem in health.ledger.open.items() if problem.notifies}
     return {" ".join(key).strip() for key in found}
 
@@ -314,6 +314,6 @@ def test_leader_churn_names_the_servers_that_went_offline(fault, seconds, cause)
         sidecars.leader = successor
         getattr(sidecars.run(seconds), fault).clear()
         sidecars.run(8)
-    ticket = sidecars["n3"].health.published.series["leader_unstable", ""].problem
+    ticket = sidecars["n3"].health.exported.series["leader_unstable", ""].problem
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
     assert all(words in ticket.step for words in ("doctor on n1", "n2", cause, "Planned restarts"))

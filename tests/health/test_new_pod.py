@@ -20,7 +20,7 @@ def new_pod(seconds, **status):
 
 
 def alerts(story):
-    problems = (series.problem for series in story.health.published.series.values())
+    problems = (series.problem for series in story.health.exported.series.values())
     return {(each.check.name, each.peer_label, each.name) for each in problems if not each.pages}
 
 
@@ -48,9 +48,9 @@ def test_a_server_that_no_other_sidecar_knows_gets_the_restart_time(failure, wai
 @pytest.mark.parametrize(("auto_unseal", "seconds"), [(False, 3), (True, 36), (None, 36)])
 def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, seconds):
     story = new_pod(seconds - 1, auto_unseal=auto_unseal, restart_time=300.0)
-    assert not story.health.published.series
+    assert not story.health.exported.series
     story.run(seconds, StatusLost(sealed=True), every=1)
-    (series,) = story.health.published.series.values()
+    (series,) = story.health.exported.series.values()
     assert series.problem.title.startswith("Writes may be blocked. vault-2 is sealed, and all other servers")
     assert 2 < series.weight < 3
     assert story.verdict().unknown.startswith(series.problem.title[:70])

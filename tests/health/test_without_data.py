@@ -91,7 +91,7 @@ def new_sidecar(status):
 
 def test_its_own_sidecar_has_the_same_words_and_names_its_host_in_the_alert():
     story = new_sidecar(EMPTY)
-    (ticket,) = (series.problem for series in story.health.published.series.values())
+    (ticket,) = (series.problem for series in story.health.exported.series.values())
     assert (ticket.check.name, ticket.peer_label, ticket.name) == ("source_down", "", "n3")
     assert names_all(f"{ticket.title} {ticket.step}", *WORDS)
     assert names_all(story.verdict().unknown, *WORDS)

@@ -29,7 +29,7 @@ def test_a_page_goes_on_while_no_sidecar_answers():
     {
         "a ticket waits": ((inf, inf), (20, 100), [(OFFLINE, 52)]),
         "a short ticket": ((inf, inf), (20, 45), []),
-        "a page covers its ticket": ((20, 100), (20, 100), [(AT_RISK, 21)]),
+        "a page inhibits its ticket": ((20, 100), (20, 100), [(AT_RISK, 21)]),
         "a ticket outlasts it": ((20, 60), (20, 100), [(AT_RISK, 21), (OFFLINE, 82)]),
     },
 )

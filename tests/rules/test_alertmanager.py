@@ -9,7 +9,7 @@ from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matche
 from lab.programs import find
 from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.problems.inhibition import is_covered
+from raft_exporter.health.problems.inhibition import is_inhibited
 from tests.rules import rulebook
 
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}
@@ -139,7 +139,7 @@ def test_each_member_has_its_own_ticket():
     assert {"alertname", "peer", "instance"} <= set(route["group_by"])
 
 
-def test_the_page_for_a_missing_voter_covers_its_tickets_but_no_page():
+def test_the_page_for_a_missing_voter_inhibits_its_tickets_but_no_page():
     inhibited = inhibited_by("RaftQuorumAtRisk")
     assert {"RaftPeerOffline", "RaftVotersMissing", "RaftNodeIsolated"} <= inhibited
     assert {ALERTS[name]["labels"]["severity"] for name in inhibited} == {"warning"}
@@ -154,9 +154,9 @@ def test_a_missing_voter_does_not_hide_the_sidecar_of_another_member(ticket, pee
 
 @pytest.mark.parametrize("peer", ["n1", "n2"])
 def test_the_sidecar_knows_what_alertmanager_inhibits(peer):
-    for cover, hidden in permutations(BY_NAME.values(), 2):
-        expected = inhibits(labels_of(cover.alert), labels_of(hidden.alert, peer=peer))
-        assert is_covered((hidden.name, peer), (cover.name, "n1")) == expected
+    for inhibiting, hidden in permutations(BY_NAME.values(), 2):
+        expected = inhibits(labels_of(inhibiting.alert), labels_of(hidden.alert, peer=peer))
+        assert is_inhibited((hidden.name, peer), (inhibiting.name, "n1")) == expected
 
 
 def test_another_missing_voter_pages_again():

@@ -21,7 +21,7 @@ NEVER = 10**6
         (2, []),
     ],
 )
-def test_a_repair_ends_only_the_covered_alerts_of_a_silent_sidecar(run, repair, firing):
+def test_a_repair_ends_only_the_inhibitable_alerts_of_a_silent_sidecar(run, repair, firing):
     scenario = Scenario()
     cluster = scenario.cluster()
     cluster.report("no_leader", n3=1)

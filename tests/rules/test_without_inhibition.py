@@ -14,8 +14,8 @@ from raft_exporter.cli.site_rules import RuleEngine
 from raft_exporter.cli.without_inhibition import EXCEPTIONS, need_inhibition
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.problems.covers import COVERS
-from raft_exporter.health.problems.inhibition import is_covered
+from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES
+from raft_exporter.health.problems.inhibition import is_inhibited
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario
 
@@ -47,11 +47,11 @@ def test_only_the_expressions_differ_and_they_show_the_form():
 
 def test_each_hidden_ticket_is_marked_by_the_sidecar_or_has_an_exception():
     rules, check_of = alerts(OPTION), {check.alert: check.name for check in CHECKS}
-    for row in COVERS:
+    for row in INHIBIT_RULES:
         source = check_of.get(row.alert, row.alert)
-        for name in (each for each in row.hides if rules[each]["labels"]["severity"] == "warning"):
+        for name in (each for each in row.inhibits if rules[each]["labels"]["severity"] == "warning"):
             if not any(f'"{each}"' in EXCEPTIONS.get(name, "") for each in (source, row.alert)):
-                assert is_covered((check_of[name], "n1"), (source, "n1")), (row.alert, name)
+                assert is_inhibited((check_of[name], "n1"), (source, "n1")), (row.alert, name)
                 assert "raft_part_of" in rules[name]["expr"]
 
 

@@ -193,7 +193,7 @@ async def test_the_cache_drops_wrong_passwords_first(gate, monkeypatch, compared
     assert await gate.ask(basic()) == 200
     for number in range(9):
         assert await gate.ask(basic(password=str(number))) == 401
-    assert len(gate.access._passwords._known) <= 4
+    assert len(gate.access._passwords._results) <= 4
     assert len(compared) == 10
     assert await gate.ask(basic()) == 200
     assert len(compared) == 10

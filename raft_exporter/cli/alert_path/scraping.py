@@ -76,8 +76,8 @@ def _strangers(view: ClusterView, targets: Sequence[Target]) -> Iterator[ScrapeF
         yield ScrapeFinding(
             f"can't tell the cluster of {_listed(nameless)}: the node has no id. Run doctor there"
         )
-    known = {id_ for each in view.members for id_ in (each.id, each.address, each.raft_id)}
-    if others := [each for each in targets if each.node and each.node not in known]:
+    member_ids = {id_ for each in view.members for id_ in (each.id, each.address, each.raft_id)}
+    if others := [each for each in targets if each.node and each.node not in member_ids]:
         yield ScrapeFinding(
             f"the labels {written(targets[0].cluster)} are also on sidecars of nodes that are not members: "
             f"{_listed(others)}. Give each cluster its own label, or remove the targets of former members",

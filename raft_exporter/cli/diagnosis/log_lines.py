@@ -153,8 +153,8 @@ def _different(lines: Sequence[Line], count: int) -> list[Line]:
 def _frequent(recent: Sequence[Line], shown: Sequence[Line]) -> list[tuple[Line, int]]:
     """Return the most frequent errors, and then warnings, that are not ``shown`` already."""
     errors = [(_kind(line), line) for line in recent if level(line)]
-    counts, last, known = Counter(kind for kind, _ in errors), dict(errors), set(map(_kind, shown))
-    others = [(line, counts[kind]) for kind, line in last.items() if kind not in known]
+    counts, last, shown_kinds = Counter(kind for kind, _ in errors), dict(errors), set(map(_kind, shown))
+    others = [(line, counts[kind]) for kind, line in last.items() if kind not in shown_kinds]
     return sorted(others, key=lambda each: (level(each[0]), each[1], each[0].at), reverse=True)[:_FREQUENT]
 
 

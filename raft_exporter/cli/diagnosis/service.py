@@ -98,9 +98,9 @@ def _present(services: Sequence[HostService]) -> list[HostService]:
     return [each for each in services if each.units or each.process] or [*logging]
 
 
-def _service(command: str, known: Sequence[Mapping[str, str]]) -> HostService:
+def _service(command: str, all_units: Sequence[Mapping[str, str]]) -> HostService:
     starts = re.compile(rf"(^|[/ '\"]){re.escape(command)}\b")
-    units = [unit for unit in known if starts.search(_command_of(unit))]
+    units = [unit for unit in all_units if starts.search(_command_of(unit))]
     running = [*_processes(command.split())]
     # Several processes can match, such as a client agent beside the server. Keep only the main process of a
     # unit.

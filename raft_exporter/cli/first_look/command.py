@@ -13,7 +13,7 @@ import click
 from rich.styled import Styled
 from rich.table import Table
 
-from raft_exporter.cli.first_look.account import ListedServer
+from raft_exporter.cli.first_look.autopilot_state import ListedServer
 from raft_exporter.cli.first_look.ignored_settings import ignored_settings
 from raft_exporter.cli.first_look.request import look_at
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
@@ -36,25 +36,27 @@ def first_look(node: str, flags: TlsConfig, terminal: Terminal) -> None:
     ``flags`` has the TLS files from the command line.
     """
     url = _url(node)
-    system, region, account = asyncio.run(look_at(url, flags))
+    system, region, autopilot = asyncio.run(look_at(url, flags))
     if ignored := ignored_settings(system, url):
         show(f"raft-exporter: {ignored}", err=True)
-    leader = next((each.name for each in account.members if each.role == "leader"), "unknown")
-    tolerance = "unknown" if account.fault or account.failure_tolerance is None else account.failure_tolerance
+    leader = next((each.name for each in autopilot.members if each.role == "leader"), "unknown")
+    tolerance = (
+        "unknown" if autopilot.fault or autopilot.failure_tolerance is None else autopilot.failure_tolerance
+    )
     where = f"{url}, region {region}" if region else url
     terminal.show(
         Styled(f"{system.title} at {where}: leader {leader}, failure tolerance {tolerance}", "bold"), ""
     )
-    if account.members:
-        terminal.print(_table(account.members))
+    if autopilot.members:
+        terminal.print(_table(autopilot.members))
         terminal.show("")
-    if account.fault:
-        unknown = "The state of the members is" if account.members else "The members are"
-        terminal.show(f"{unknown} unknown: {account.fault}.", "Writes may be blocked. Try one.")
+    if autopilot.fault:
+        unknown = "The state of the members is" if autopilot.members else "The members are"
+        terminal.show(f"{unknown} unknown: {autopilot.fault}.", "Writes may be blocked. Try one.")
         sys.exit(1)
     terminal.show(
         "A dead server can still show its old values. Do not base a restart on them.",
-        *_next_step(account.members),
+        *_next_step(autopilot.members),
     )
 
 

@@ -13,8 +13,8 @@ from urllib.parse import urlsplit
 import aiohttp
 from msgspec.structs import replace
 
-from raft_exporter.cli.first_look import agent_account, vault_account
-from raft_exporter.cli.first_look.account import Account
+from raft_exporter.cli.first_look import agent_autopilot, vault_autopilot
+from raft_exporter.cli.first_look.autopilot_state import AutopilotState
 from raft_exporter.cli.first_look.ignored_settings import ignored_settings
 from raft_exporter.cli.first_look.shell_token import needs_token, token_for
 from raft_exporter.cli.host_setup.files import CA, read_pem
@@ -50,7 +50,7 @@ class Look(NamedTuple):
 
     system: ServerSystem
     region: str
-    account: Account
+    autopilot: AutopilotState
 
 
 async def look_at(url: str, flags: TlsConfig) -> Look:
@@ -76,21 +76,21 @@ async def look_at(url: str, flags: TlsConfig) -> Look:
         region = os.environ.get("NOMAD_REGION", "") if system.name == "nomad" else ""
         try:
             async with asyncio.timeout_at(deadline):
-                account = await _autopilot_account(with_token, system, region)
+                autopilot = await _read_autopilot(with_token, system, region)
         except (NodeError, TimeoutError) as error:
             if isinstance(error, NodeError) and error.reason == "permission" and storage == "raft":
                 raise _failure(url, system, needs_token(system, was_sent=bool(token))) from error
-            account = Account(fault=_with_remedy(error, system, flags))
-        if account.fault and system.name in _AGENTS:
-            members = await agent_account.configured_members(with_token.patient(_MEMBERS_TIMEOUT), region)
-            account = account._replace(members=members)
+            autopilot = AutopilotState(fault=_with_remedy(error, system, flags))
+        if autopilot.fault and system.name in _AGENTS:
+            members = await agent_autopilot.configured_members(with_token.patient(_MEMBERS_TIMEOUT), region)
+            autopilot = autopilot._replace(members=members)
     # Refuse a storage other than Raft only if no members were found. Such a server still has members if it
     # uses Raft as its ``ha_storage``.
-    if storage != "raft" and not account.members:
+    if storage != "raft" and not autopilot.members:
         raise ClientError(
             f"{url}: this {system.title} uses the storage {storage!r}, not Raft. Try raft-exporter demo"
         )
-    return Look(system, region, account)
+    return Look(system, region, autopilot)
 
 
 def _likely_system(url: str) -> ServerSystem:
@@ -151,10 +151,10 @@ async def _identify(api: Api) -> tuple[ServerSystem, str]:
     return SERVER_SYSTEMS[kind], "raft"
 
 
-async def _autopilot_account(api: Api, system: ServerSystem, region: str) -> Account:
+async def _read_autopilot(api: Api, system: ServerSystem, region: str) -> AutopilotState:
     if system.name in _AGENTS:
-        return await agent_account.autopilot_account(api, region)
-    return await vault_account.autopilot_account(api)
+        return await agent_autopilot.read_autopilot(api, region)
+    return await vault_autopilot.read_autopilot(api)
 
 
 def _failure(url: str, system: ServerSystem, reason: str) -> ClientError:

@@ -72,8 +72,8 @@ def plan_host(
 
 def existing_configs(servers: Sequence[LocalServer]) -> dict[Unit, Config]:
     """Return the configurations that the host has. ConfigError if one is invalid."""
-    known = (*(Unit.of_template(server.system.name) for server in servers), *units(), PLAIN)
-    return {unit: configuration.load(unit.config) for unit in known if unit.config.exists()}
+    candidates = (*(Unit.of_template(server.system.name) for server in servers), *units(), PLAIN)
+    return {unit: configuration.load(unit.config) for unit in candidates if unit.config.exists()}
 
 
 def unit_for(server: LocalServer, running: int, configs: Mapping[Unit, Config]) -> Unit:
@@ -232,8 +232,8 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
     else:
         raise SetupError("expected --cluster NAME on the first host, or --join FILE on the others")
     given = _given(system, options) | ({} if joined else shell.tls_files(system))
-    known = choose(paths, given, options.replace).wanted
-    listener = find_listener(server, {name: known[name] for name in TLS_FILES if name in known})
+    wanted = choose(paths, given, options.replace).wanted
+    listener = find_listener(server, {name: wanted[name] for name in TLS_FILES if name in wanted})
     paths = {name: path for name, path in paths.items() if name not in TLS_FILES or name in listener.files}
     files = choose(paths, given, options.replace)
     plan = SidecarPlan(system, unit, cluster, _port(joined, taken), listener.api, files)

@@ -25,7 +25,7 @@ _UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN, State.OFFLINE}
 """
 
 
-class Known(Protocol):
+class PlannedMember(Protocol):
     """What the plan needs to know about a member.
 
     The members in the HTTP API have these fields, so a command can make the plan outside of the sidecar.
@@ -49,7 +49,7 @@ class Known(Protocol):
     def process_runs(self) -> bool | None: ...  # noqa: D102
 
 
-_M = TypeVar("_M", bound=Known)
+_M = TypeVar("_M", bound=PlannedMember)
 
 
 class Remedy(Enum):
@@ -141,11 +141,11 @@ def _lost_by_default(members: Sequence[_M]) -> list[_M]:
     return list(filter(is_stopped, members)) if is_clear else []
 
 
-def _is_unclear(member: Known) -> bool:
+def _is_unclear(member: PlannedMember) -> bool:
     return not (_remains(member) or is_stopped(member))
 
 
-def _remedy(survivors: Sequence[Known], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
+def _remedy(survivors: Sequence[PlannedMember], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
     """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters."""
     voters = _voters(survivors)
     running = [voter for voter in voters if not is_stopped(voter)]
@@ -160,22 +160,22 @@ def _remedy(survivors: Sequence[Known], needed: int, *, blocked: bool, any_uncle
     return Remedy.REPAIR_SURVIVORS if any(map(hangs, voters or survivors)) else Remedy.RECOVER
 
 
-def runs(member: Known) -> bool:
+def runs(member: PlannedMember) -> bool:
     """Return whether a member's process answers or hangs. Such a member exists, and so is not lost."""
     return _remains(member) or (member.reason is Reason.BAD_ANSWER and member.process_runs is not False)
 
 
-def hangs(member: Known) -> bool:
+def hangs(member: PlannedMember) -> bool:
     """Return whether the process of a member exists, but does not answer."""
     return member.reason in {Reason.PROCESS_SILENT, Reason.MAIN_LOOP_SILENT}
 
 
-def _remains(member: Known) -> bool:
+def _remains(member: PlannedMember) -> bool:
     """Return whether a member is known to exist: it is reachable or sealed, or its process runs or hangs."""
     return member.judged_state not in _UNCLEAR or member.sealed or bool(member.process_runs) or hangs(member)
 
 
-def is_stopped(member: Known) -> bool:
+def is_stopped(member: PlannedMember) -> bool:
     """Return whether a member is offline, and the sidecar on its host reports that its process is gone."""
     return member.judged_state is State.OFFLINE and member.process_runs is False and not member.sealed
 
@@ -184,5 +184,5 @@ def _voters(members: Iterable[_M]) -> list[_M]:
     return [member for member in members if member.suffrage is Suffrage.VOTER]
 
 
-def _last_entry(members: Iterable[Known]) -> int | None:
+def _last_entry(members: Iterable[PlannedMember]) -> int | None:
     return max((member.last_log_index for member in members if member.last_log_index), default=None)

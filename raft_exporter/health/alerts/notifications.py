@@ -18,7 +18,7 @@ from msgspec.structs import astuple, replace
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
-from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET, explaining_ticket
+from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET, explaining_ticket
 from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is_lost
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
@@ -32,7 +32,7 @@ from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.maintenance import all_overrides, muted_members
-from raft_exporter.health.problems.inhibition import inhibited_by
+from raft_exporter.health.problems.inhibition import whole_of
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Absence
@@ -68,7 +68,7 @@ def notices_of(
 ) -> Notices:
     """Return the problems of a verdict with their texts, mutes and waits, at the observed time ``now``."""
     overrides = all_overrides(state, now)
-    known = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
+    all_problems = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
     silent = state.members.keys() - verdict.vote.fresh.keys()
 
     def wait_of(problem: Problem) -> float:
@@ -85,10 +85,10 @@ def notices_of(
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 found.append(
                     replace(
-                        worded(_with_count(problem, verdict), state, sidecar, known, silent),
+                        worded(_with_count(problem, verdict), state, sidecar, all_problems, silent),
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
-                        is_mending=_is_mending(problem, verdict),
+                        is_rejoining=_is_rejoining(problem, verdict),
                     )
                 )
         return found
@@ -251,7 +251,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
     ``size`` is the number of voters that the cluster should have.
     """
-    if problem.check.affects_writes or problem.check.states_effect:
+    if problem.check.affects_writes or problem.check.omits_writes_sentence:
         return problem
     sentence, effect = if_no_writes(verdict), ""
     if verdict.writes and (quorum := verdict.quorum):
@@ -296,8 +296,8 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
     The problem has the members and the step of the page, and says that no other sidecar confirms it.
     """
     outage = next((each for each in notices.suspected if each.check.means_no_majority), None)
-    known = (*notices.problems, *notices.pending)
-    isolation = next((each for each in known if each.check is NODE_ISOLATED and each.own), None)
+    candidates = (*notices.problems, *notices.pending)
+    isolation = next((each for each in candidates if each.check is NODE_ISOLATED and each.own), None)
     if outage is None and isolation and state.isolated:
         outage = _as_suspicion(worded(implied_loss(state, sidecar, isolation.since), state, sidecar))
     return outage and replace(outage, title=outage.title.removesuffix(QUORUM_LOST.summary).strip())
@@ -325,7 +325,7 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
     return problem.peer in overridden
 
 
-def _is_mending(problem: Problem, verdict: Verdict) -> bool:
+def _is_rejoining(problem: Problem, verdict: Verdict) -> bool:
     """Return whether a problem is ``quorum_at_risk``, and all voters that it names are on their way back."""
     voters = (verdict.voters.get(peer) for peer in problem.missing_ids or problem.members)
     return problem.check is QUORUM_AT_RISK and all(voter and voter.absence in _RETURNING for voter in voters)
@@ -334,7 +334,7 @@ def _is_mending(problem: Problem, verdict: Verdict) -> bool:
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     """Set ``part_of`` in each problem that is a consequence of another one, unless that one is muted."""
     wholes = [problem.key for problem in problems if not problem.muted]
-    return tuple(replace(problem, part_of=inhibited_by(problem.key, wholes)) for problem in problems)
+    return tuple(replace(problem, part_of=whole_of(problem.key, wholes)) for problem in problems)
 
 
 def _as_suspicion(problem: Problem) -> Problem:

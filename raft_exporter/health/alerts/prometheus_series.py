@@ -16,7 +16,7 @@ A series can outlast its problem, and is then "held". For how long follows from 
   would send it after the repair.
 
 The sidecar can't ask Alertmanager what it has sent. It predicts that from ``group_wait``, and from the
-inhibit rules in ``problems/covers.py``. In the names here, an alert that inhibits another one "covers" it.
+inhibit rules in ``problems/inhibit_rules.py``.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.inhibition import COVERING, is_covered, is_part
+from raft_exporter.health.problems.inhibition import INHIBITING, is_inhibited, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.vote import is_most
@@ -106,11 +106,11 @@ class AlertSeries(NamedTuple):
     """The value of the series: a ``Witness`` level, plus a fraction that ranks this sidecar's text."""
     since: float
     """When the sidecar began to export the series."""
-    at: float
+    fired_at: float
     """When the problem last fired. While the series is only held, this time does not advance."""
     held_until: float = NEVER
     """When the sidecar stops exporting the series, unless the problem is still firing then."""
-    covered_at: float = NEVER
+    inhibited_at: float = NEVER
     """When another alert last inhibited this one. ``NEVER`` if none has."""
     has_lasted: bool = False
     """Whether the problem has fired for ``GROUP_WAIT`` seconds in a row without being inhibited.
@@ -127,8 +127,8 @@ class AlertSeries(NamedTuple):
 
     @property
     def last_doubt(self) -> float:
-        """When the outage was over, as far as the sidecar knows: the later of ``at`` and ``doubted_at``."""
-        return max(self.at, self.doubted_at)
+        """When the outage ended, as far as the sidecar knows: ``fired_at``, or a later ``doubted_at``."""
+        return max(self.fired_at, self.doubted_at)
 
     @property
     def has_ended(self) -> bool:
@@ -146,10 +146,10 @@ class AlertSeries(NamedTuple):
 
         That is a page that was never inhibited, or any alert that has fired uninhibited for ``GROUP_WAIT``.
         """
-        return self.has_lasted or (self.problem.pages and self.covered_at == NEVER)
+        return self.has_lasted or (self.problem.pages and self.inhibited_at == NEVER)
 
 
-class Published:
+class ExportedAlerts:
     """The series of ``raft_cluster_alert``: the problems that notify, and those that have just ended.
 
     The metrics and the direct alerts both read them here. For each verdict, call :meth:`update`, and then
@@ -193,7 +193,7 @@ class Published:
         """Start, continue, hold or end each series, according to the problems in ``notices``.
 
         ``witness`` is how much this sidecar knows. ``lost`` is the lost quorum that it suspects if its node
-        is isolated. ``others`` are the inhibiting alerts in the reports (see :meth:`covering`), and
+        is isolated. ``others`` are the inhibiting alerts in the reports (see :meth:`inhibiting`), and
         ``departed`` has the result of :meth:`departed` from each report.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
@@ -208,15 +208,15 @@ class Published:
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
                 kept.pop(problem.key, None)
-                kept |= self._still_covering(problem.key, now)
+                kept |= self._still_inhibiting(problem.key, now)
                 self._muted_at[problem.key] = now
             elif series := self._series(problem, level, departed, now):
                 kept[problem.key] = series
         # Drop the consequences that have not notified yet. Then note which of the other alerts are inhibited,
         # because that decides for how long they are held.
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
-        firing = {*present, *self.covering(now), *self._missed}
-        present = {key: _with_covers(series, firing, now) for key, series in present.items()}
+        firing = {*present, *self.inhibiting(now), *self._missed}
+        present = {key: _with_inhibition(series, firing, now) for key, series in present.items()}
         self.series = {
             key: series._replace(held_until=_held_until(series, present, notices))
             for key, series in present.items()
@@ -227,28 +227,28 @@ class Published:
         if any(series.problem.check.affects_writes for series in present.values()):
             self._outage_at = now
 
-    def conclude(self, seen: CheckInput, verdict: Verdict, probed: Measurement | None = None) -> None:
+    def conclude(self, inputs: CheckInput, verdict: Verdict, probed: Measurement | None = None) -> None:
         """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts.
 
         ``probed`` is the latest outage that the write probes have measured.
         """
-        series = {key: _with_doubt(each, verdict, seen.now) for key, each in self.series.items()}
+        series = {key: _with_doubt(each, verdict, inputs.now) for key, each in self.series.items()}
         outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
         self.resolutions.update(verdict, outages, probed)
-        self.series = {key: self._with_texts(each, seen, verdict) for key, each in series.items()}
+        self.series = {key: self._with_texts(each, inputs, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
         """Return whether this sidecar was alone and suspected an outage within ``OUTAGE_HELD`` seconds."""
         suspicions = (each for each in self.series.values() if each.is_suspicion)
-        return any(now - each.at < OUTAGE_HELD for each in suspicions)
+        return any(now - each.fired_at < OUTAGE_HELD for each in suspicions)
 
-    def covering(self, now: float) -> tuple[Key, ...]:
+    def inhibiting(self, now: float) -> tuple[Key, ...]:
         """Return the alerts that fire because of this sidecar, and that can inhibit others.
 
         They go into the report, so that a new sidecar knows which of its alerts are inhibited.
         """
         firing = (key for key, until in self.fires_until.items() if until > now or key in self.series)
-        return tuple(key for key in firing if key[0] in COVERING)
+        return tuple(key for key in firing if key[0] in INHIBITING)
 
     def departed(self, state: ClusterState) -> tuple[str, ...]:
         """Return the ids in the label ``missing`` of RaftQuorumAtRisk, if one of them is no longer a voter.
@@ -266,31 +266,33 @@ class Published:
         """Return the series that this sidecar sends directly to Alertmanager, without Prometheus."""
         return [series for series in self.series.values() if _is_sent_directly(series, state)]
 
-    def _with_texts(self, series: AlertSeries, seen: CheckInput, verdict: Verdict) -> AlertSeries:
+    def _with_texts(self, series: AlertSeries, inputs: CheckInput, verdict: Verdict) -> AlertSeries:
         """Return a series with its resolution text, and without statements that may be outdated on arrival.
 
         Alertmanager sends an inhibited alert, or its end, only after the inhibiting alert has ended. By then,
         writes may work again. So an inhibited series has no resolution, and does not say that writes fail.
         """
         problem = series.problem
-        if series.covered_at == seen.now:
+        if series.inhibited_at == inputs.now:
             text = problem.text.removesuffix(if_no_writes(verdict)).strip()
             return series._replace(problem=replace(problem, text=text), resolution="")
         # The test alert is not held after its end, so it needs its resolution from the start.
         if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
-        resolution = self.resolutions.of(problem, seen, verdict) if series.has_ended else ""
+        resolution = self.resolutions.of(problem, inputs, verdict) if series.has_ended else ""
         weight = int(series.weight) + _REPAIRED_WEIGHT if resolution and verdict.writes else series.weight
         return series._replace(resolution=resolution, weight=weight)
 
-    def _still_covering(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
+    def _still_inhibiting(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
         """Return the series of a muted problem if it must stay for now. Otherwise, the result is empty.
 
         A delivered alert that can inhibit others stays for ``MUTED_HELD`` seconds, so that those end first.
         """
-        known = self.series.get(muted)
-        stays = known and known.is_delivered and muted[0] in COVERING and now - known.at < MUTED_HELD
-        return {muted: known} if known and stays else {}
+        series = self.series.get(muted)
+        stays = (
+            series and series.is_delivered and muted[0] in INHIBITING and now - series.fired_at < MUTED_HELD
+        )
+        return {muted: series} if series and stays else {}
 
     def _series(
         self, problem: Problem, level: Witness, departed: Sequence[tuple[str, ...]], now: float
@@ -303,15 +305,17 @@ class Published:
         # The rules use the text with the highest weight. So the tenths are higher if this sidecar has found
         # the problem itself (+0.2), and if it knows the cause (+0.1).
         weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
-        known = self.series.get(problem.key)
+        earlier = self.series.get(problem.key)
         # Just after an outage, ``quorum_at_risk`` gets no series if its voters are on their way back. A page
         # that Alertmanager has already sent keeps its series.
-        ends_outage = problem.is_mending and now - self._outage_at < _MENDING
-        is_over = ends_outage and not (known and known.is_delivered)
+        ends_outage = problem.is_rejoining and now - self._outage_at < _MENDING
+        is_over = ends_outage and not (earlier and earlier.is_delivered)
         if problem.waits_for or is_over:
             return None
-        if known and set(problem.missing_ids) <= set(known.problem.missing_ids):
-            return known._replace(problem=_with_labels_of(known.problem, problem), weight=weight, at=now)
+        if earlier and set(problem.missing_ids) <= set(earlier.problem.missing_ids):
+            return earlier._replace(
+                problem=_with_labels_of(earlier.problem, problem), weight=weight, fired_at=now
+            )
         # A new alert waits while another sidecar can export it with more details, and just after a mute.
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
         if problem.notifies and is_due and problem.key not in self._muted_at:
@@ -319,14 +323,14 @@ class Published:
         return None
 
 
-def _with_covers(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
-    """Return a series with ``covered_at`` and ``has_lasted`` updated. ``firing`` are the alerts that fire."""
-    if any(is_covered(series.problem.key, other) for other in firing):
+def _with_inhibition(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:
+    """Update ``inhibited_at`` and ``has_lasted`` of a series. ``firing`` are the alerts that fire."""
+    if any(is_inhibited(series.problem.key, other) for other in firing):
         # A ticket that becomes inhibited no longer counts as sent. The real delay of its notification is
         # ``group_wait`` plus a scrape and a rule evaluation, so the inhibiting alert may have reached
         # Alertmanager before the ticket was sent.
-        return series._replace(covered_at=now, has_lasted=series.has_lasted and series.problem.pages)
-    has_lasted = series.at - max(series.since, series.covered_at) >= GROUP_WAIT
+        return series._replace(inhibited_at=now, has_lasted=series.has_lasted and series.problem.pages)
+    has_lasted = series.fired_at - max(series.since, series.inhibited_at) >= GROUP_WAIT
     return series._replace(has_lasted=True) if has_lasted else series
 
 
@@ -350,7 +354,7 @@ def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSerie
     The doubt ends ``OUTAGE_HELD`` seconds after the problem at the latest, because some set-ups can never
     prove that writes work.
     """
-    is_open = not verdict.writes and now - series.at < OUTAGE_HELD
+    is_open = not verdict.writes and now - series.fired_at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
 
 
@@ -359,7 +363,7 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
 
     - If its check is not held, it ends with its problem.
     - If Alertmanager has not sent it, it ends with its problem too, or it would be sent after the repair.
-      :func:`_hidden_until` has one exception.
+      :func:`_inhibited_ticket_held_until` has one exception.
     - An alert that is not about writes stays for ``HELD``, plus the ``held_longer`` of its check.
     - An outage stays for ``OUTAGE_HELD`` after writes work again. It also stays for ``SHORTEST`` in total,
       unless another page is waiting for its end.
@@ -369,18 +373,18 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     """
     check = series.problem.check
     if not check.is_held:
-        return series.at
+        return series.fired_at
     if not series.is_delivered:
-        return max(series.at, _hidden_until(series, present))
+        return max(series.fired_at, _inhibited_ticket_held_until(series, present))
     if not check.is_about_writes:
-        return series.at + HELD + check.held_longer
+        return series.fired_at + HELD + check.held_longer
     is_next_due = any(
         each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
     )
     return max(series.last_doubt + OUTAGE_HELD, NEVER if is_next_due else series.since + SHORTEST)
 
 
-def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
+def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
     """Return until when an inhibited ticket is held, if it inhibits other alerts itself. Else ``NEVER``.
 
     For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. RaftExporterDown
@@ -389,10 +393,10 @@ def _hidden_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> fl
     than ``GROUP_WAIT`` is not held.
     """
     key = series.problem.key
-    if series.problem.pages or key[0] not in COVERING or series.at - series.since < GROUP_WAIT:
+    if series.problem.pages or key[0] not in INHIBITING or series.fired_at - series.since < GROUP_WAIT:
         return NEVER
-    covers = (other.held_until for other in present.values() if is_covered(key, other.problem.key))
-    return min(series.at + GROUP_WAIT, max(covers, default=NEVER) - GROUP_WAIT)
+    inhibiting = (other.held_until for other in present.values() if is_inhibited(key, other.problem.key))
+    return min(series.fired_at + GROUP_WAIT, max(inhibiting, default=NEVER) - GROUP_WAIT)
 
 
 def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
@@ -434,7 +438,7 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
     is_relayed = problem.check.needs_one_sidecar and not problem.own and problem.phase is Phase.FIRING
     if not is_relayed or not problem.notifies or problem.pages:
         return False
-    return not any(is_covered(other.key, problem.key) for other in notices.problems if other.notifies)
+    return not any(is_inhibited(other.key, problem.key) for other in notices.problems if other.notifies)
 
 
 def _with_labels_of(first: Problem, problem: Problem) -> Problem:

@@ -15,7 +15,7 @@ from typing import Final
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import SETTLES_IN, HealthCheck, Key
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.inhibition import COVERED, COVERING
+from raft_exporter.health.problems.inhibition import INHIBITABLE, INHIBITING
 from raft_exporter.health.verdict.verdict import Verdict
 
 PAGE_RANGE: Final = 210
@@ -39,7 +39,7 @@ def ending_repair(check: HealthCheck) -> Repair | None:
 
     None if no other alert can inhibit the alert of this check.
     """
-    if check.name not in COVERED:
+    if check.name not in INHIBITABLE:
         return None
     return Repair.TOLERANCE if check is QUORUM_AT_RISK else Repair.WRITES
 
@@ -66,7 +66,7 @@ class Repairs:
         A new problem does not undo a repair, because the old samples would then raise their alerts again.
         """
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
-        has_ended = any(name in COVERING for name, _ in (*ended, *reported))
+        has_ended = any(name in INHIBITING for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
         # A sidecar that is alone drops its own series, so the rules need the old samples of the silent
         # sidecars again. Forget the repairs, because they make the rules ignore those samples.

@@ -104,7 +104,7 @@ class Resolutions:
         """
         return None if self.outage_start is None else max(now - self.outage_start, 0.0)
 
-    def of(self, problem: Problem, seen: CheckInput, verdict: Verdict) -> str:
+    def of(self, problem: Problem, inputs: CheckInput, verdict: Verdict) -> str:
         """Return the resolution text for a problem that has ended. Empty without evidence of a repair."""
         check = problem.check
         # While writes are not known to work, only an alert about writes gets a text. Any other alert may be
@@ -114,7 +114,7 @@ class Resolutions:
             return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
         # A new leader is no proof of a repair yet. But an alert about writes needs some text: without one,
         # the rules would end an alert that a suspicion has raised.
-        if seen.trends.elections.has_unproven_leader:
+        if inputs.trends.elections.has_unproven_leader:
             return "A new leader was just elected." if check.is_about_writes else ""
         if check.affects_writes or (check.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
@@ -126,7 +126,7 @@ class Resolutions:
             beginning = "Writes work."
         else:
             beginning = f"{past_summary(check.name, problem.name)} That is over. Writes work."
-        return " ".join((beginning, *_voters(seen, verdict)))
+        return " ".join((beginning, *_voters(inputs, verdict)))
 
     def _after(self) -> str:
         """Return the length of the outage as the end of a sentence, such as ", after 40 s".
@@ -151,19 +151,19 @@ def _is_solved(problem: Problem, verdict: Verdict) -> bool:
     return not is_open and verdict.vote.has_passed(problem)
 
 
-def _voters(seen: CheckInput, verdict: Verdict) -> Iterator[str]:
+def _voters(inputs: CheckInput, verdict: Verdict) -> Iterator[str]:
     """Yield a sentence about each voter that is still missing, or ``ALL_WELL`` if the cluster is complete."""
     missing = {peer for peer in verdict.missing if verdict.voters[peer].standing is not Standing.UNKNOWN}
     cause_of = {
         peer: cause
-        for cause, peers in causes.why_lost(seen, missing & seen.absent.keys()).items()
+        for cause, peers in causes.why_lost(inputs, missing & inputs.absent.keys()).items()
         for peer in peers
     }
-    for peer in sorted(missing, key=seen.name):
-        name, cause = seen.name(peer), cause_of.get(peer)
-        sentence = seen.about(peer).text(cause.summary) if cause else f"{name} {verdict.voters[peer].why}."
+    for peer in sorted(missing, key=inputs.name):
+        name, cause = inputs.name(peer), cause_of.get(peer)
+        sentence = inputs.about(peer).text(cause.summary) if cause else f"{name} {verdict.voters[peer].why}."
         yield sentence if "," in sentence else sentence.replace(f"{name} is ", f"{name} is still ", 1)
-    if len(verdict.voters) < seen.state.roster.size:
-        yield f"The cluster has {len(verdict.voters)} of {seen.state.roster.size} voters."
+    if len(verdict.voters) < inputs.state.roster.size:
+        yield f"The cluster has {len(verdict.voters)} of {inputs.state.roster.size} voters."
     elif not verdict.missing:
         yield ALL_WELL

@@ -206,183 +206,186 @@ def of_failure(failure: Failure) -> tuple[Cause, ...]:
     return tuple(BY_SIGN[sign] for sign in signs_of(failure))
 
 
-def observed(seen: CheckInput, peer: str) -> Cause | None:
+def observed(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause that a sign about this member shows. The sign can come from any sidecar."""
-    sign = next((sign for sign in BY_SIGN if (peer, sign) in seen.signs), None)
+    sign = next((sign for sign in BY_SIGN if (peer, sign) in inputs.signs), None)
     if sign is None:
         return None
-    if sign is Sign.UNRESOLVED and seen.sidecar.namespace and _other_names_resolve(seen):
+    if sign is Sign.UNRESOLVED and inputs.sidecar.namespace and _other_names_resolve(inputs):
         return NO_POD
-    member = seen.state.members.get(peer)
+    member = inputs.state.members.get(peer)
     is_at_raft_port = member is not None and member.probe_sign is sign
     # An invalid certificate affects Raft only if Raft uses it too, or if the probe saw it at the Raft port.
-    if seen.sidecar.profile.raft_uses_api_certificate or is_at_raft_port:
+    if inputs.sidecar.profile.raft_uses_api_certificate or is_at_raft_port:
         return BY_SIGN[sign]
     return OF_API_CERTIFICATE.get(sign, BY_SIGN[sign])
 
 
-def _other_names_resolve(seen: CheckInput) -> bool:
-    return any((peer, Sign.UNRESOLVED) not in seen.signs for peer in seen.state.members)
+def _other_names_resolve(inputs: CheckInput) -> bool:
+    return any((peer, Sign.UNRESOLVED) not in inputs.signs for peer in inputs.state.members)
 
 
-def details(seen: CheckInput, peers: Collection[str]) -> str:
+def details(inputs: CheckInput, peers: Collection[str]) -> str:
     """Return up to two sentences about these members' addresses: a new one, or a name that fails in DNS."""
     sentences = []
-    for peer in sorted(peers, key=seen.name):
-        if address := new_address(seen, peer):
-            whose = "Its" if len(peers) == 1 else f"{seen.name(peer)}'s"
+    for peer in sorted(peers, key=inputs.name):
+        if address := new_address(inputs, peer):
+            whose = "Its" if len(peers) == 1 else f"{inputs.name(peer)}'s"
             sentences.append(f"{whose} new address is {address}.")
-        elif observers := seen.signs.get((peer, Sign.UNRESOLVED)):
-            host = host_of(seen.state.members[peer].server.address)
-            sentences.append(f"{host} does not resolve on {seen.state.names_of(observers)}.")
+        elif observers := inputs.signs.get((peer, Sign.UNRESOLVED)):
+            host = host_of(inputs.state.members[peer].server.address)
+            sentences.append(f"{host} does not resolve on {inputs.state.names_of(observers)}.")
     return " ".join(sentences[:2])
 
 
-def why_offline(seen: CheckInput, peer: str) -> Cause | None:
+def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
     """Return why a member is offline or recovering."""
-    state, member = seen.state, seen.state.members[peer]
+    state, member = inputs.state, inputs.state.members[peer]
     if member.detected.state is State.RECOVERING:
         return RETURNING
-    if state.is_sealed(peer, seen.now):
+    if state.is_sealed(peer, inputs.now):
         return SEALED
-    if new_address(seen, peer):
+    if new_address(inputs, peer):
         return MOVED
     if state.identities.other_id(peer):
         stranger = state.identities.strangers.get(peer)
         return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
-    cause = observed(seen, peer) or _by_probe(seen, peer)
+    cause = observed(inputs, peer) or _by_probe(inputs, peer)
     may_be_gone = cause in {None, REFUSED, STOPPED_AFTER_STALL, HOST_SILENT, UNRESOLVED, NO_POD}
-    return REPLACED if may_be_gone and _is_replaced(seen, peer) else cause
+    return REPLACED if may_be_gone and _is_replaced(inputs, peer) else cause
 
 
-def _is_replaced(seen: CheckInput, peer: str) -> bool:
+def _is_replaced(inputs: CheckInput, peer: str) -> bool:
     """Return whether a new voter seems to have replaced a failed member that is still in the configuration.
 
     The new voter has joined since the failure, and the cluster has more voters than it should. The cluster
     must also have a quorum, because the step is to remove the old member, and only a leader can do that.
     """
-    quorum = seen.quorum
-    is_surplus = quorum is not None and not quorum.lost and quorum.voters > seen.state.roster.size
-    return is_surplus and (peer, Sign.REPLACED) in seen.signs and seen.state.members[peer].is_voter
+    quorum = inputs.quorum
+    is_surplus = quorum is not None and not quorum.lost and quorum.voters > inputs.state.roster.size
+    return is_surplus and (peer, Sign.REPLACED) in inputs.signs and inputs.state.members[peer].is_voter
 
 
-def _by_probe(seen: CheckInput, peer: str) -> Cause | None:
+def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
     """Return what the result of the probes says about an offline member."""
-    state, member = seen.state, seen.state.members[peer]
+    state, member = inputs.state, inputs.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
         # A sealed server also gives a bad answer to the probe. So if the system has a seal, blame a proxy
         # only if the member's own sidecar reports, and has not said that it is sealed.
-        is_told = member is state.own or state.reports.own_report(peer, state.thresholds, seen.now)
-        return PROXY if is_told or not seen.sidecar.profile.has_seal else None
-    if may_lead(seen, peer):
+        is_told = member is state.own or state.reports.own_report(peer, state.thresholds, inputs.now)
+        return PROXY if is_told or not inputs.sidecar.profile.has_seal else None
+    if may_lead(inputs, peer):
         return MAY_LEAD
-    if participation.runs_but_refuses(seen.known, member):
+    if participation.runs_but_refuses(inputs.voter_input, member):
         return FIREWALL
     if member.evidence.portless and member.detected.reason is Reason.SILENT_FOR_ALL:
         # Without a port, missing heartbeats are the only evidence. They do not show whether the host is down.
         return None
-    return by_reason(seen, peer)
+    return by_reason(inputs, peer)
 
 
-def by_reason(seen: CheckInput, peer: str) -> Cause | None:
+def by_reason(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause that follows from the reason for a member's state, such as a refused connection.
 
     If the process ends or freezes after a stall, the cause is ``STOPPED_AFTER_STALL``, because a restart is
     then the wrong step. A main loop also pauses during a normal shutdown, so the stall must have lasted for
     ``gone_after``.
     """
-    member = seen.state.members[peer]
+    member = inputs.state.members[peer]
     cause, stalled_since = _BY_REASON.get(member.detected.reason), member.evidence.stalled_since
-    had_stalled = NEVER < stalled_since <= member.heard_at - seen.state.thresholds.gone_after
+    had_stalled = NEVER < stalled_since <= member.heard_at - inputs.state.thresholds.gone_after
     return STOPPED_AFTER_STALL if had_stalled and cause in {REFUSED, FROZEN} else cause
 
 
-def new_address(seen: CheckInput, peer: str) -> str:
+def new_address(inputs: CheckInput, peer: str) -> str:
     """Return the address at which a member runs, if it differs from the Raft configuration. Else empty."""
-    address = dict(seen.state.recent_opinion(seen.now).moved).get(peer, "")
-    return address if differ(address, seen.state.members[peer].server.address) else ""
+    address = dict(inputs.state.recent_opinion(inputs.now).moved).get(peer, "")
+    return address if differ(address, inputs.state.members[peer].server.address) else ""
 
 
-def may_lead(seen: CheckInput, peer: str) -> bool:
+def may_lead(inputs: CheckInput, peer: str) -> bool:
     """Return whether a hung voter may be the leader, while this node can't tell who leads.
 
     It is not the leader if another sidecar names a different leader or reports none. It is not the leader
     either if any log has changed since it began to hang, because a new leader adds an entry.
     """
-    member = seen.state.members[peer]
-    if seen.leader.exists is not None or not (member.is_voter and member.hangs):
+    member = inputs.state.members[peer]
+    if inputs.leader.exists is not None or not (member.is_voter and member.hangs):
         return False
     if any(
-        each.leader not in {"", peer} or each.assessment.leaderless for each in seen.known.credible.values()
+        each.leader not in {"", peer} or each.assessment.leaderless
+        for each in inputs.voter_input.credible.values()
     ):
         # The reports show that the member no longer leads. The sidecar beside a hung server can learn of a
         # failover only in this way.
         return False
-    since = max(member.answered_at, member.evidence.armed_at) + seen.state.thresholds.suspect_after
-    return not participation.any_log_changed(seen.known, since)
+    since = max(member.answered_at, member.evidence.armed_at) + inputs.state.thresholds.suspect_after
+    return not participation.any_log_changed(inputs.voter_input, since)
 
 
-def why_not_following(seen: CheckInput, peer: str) -> Cause:
+def why_not_following(inputs: CheckInput, peer: str) -> Cause:
     """Return why a member that may be running does not follow the leader."""
-    return MOVED if new_address(seen, peer) else observed(seen, peer) or NOT_FOLLOWING
+    return MOVED if new_address(inputs, peer) else observed(inputs, peer) or NOT_FOLLOWING
 
 
-def why_behind(seen: CheckInput, peer: str) -> Cause | None:
+def why_behind(inputs: CheckInput, peer: str) -> Cause | None:
     """Return why a member that has returned is still behind. None if it has caught up since its return."""
-    log = seen.trends.log
-    if new_address(seen, peer):
+    log = inputs.trends.log
+    if new_address(inputs, peer):
         return MOVED
     if peer not in log.returning:
         return None
-    member, back_for = seen.state.members[peer], log.returns_for(peer, seen.now)
-    if (peer, Sign.NEEDS_SNAPSHOT) not in seen.signs:
-        is_unknown = member.detected.reason is Reason.FRESH and log.has_lost_log(member, seen.now)
-        return observed(seen, peer) or (LOG_UNKNOWN if is_unknown else BEHIND)
+    member, back_for = inputs.state.members[peer], log.returns_for(peer, inputs.now)
+    if (peer, Sign.NEEDS_SNAPSHOT) not in inputs.signs:
+        is_unknown = member.detected.reason is Reason.FRESH and log.has_lost_log(member, inputs.now)
+        return observed(inputs, peer) or (LOG_UNKNOWN if is_unknown else BEHIND)
     if back_for <= CATCH_UP_TIME:
         return SNAPSHOT
     # If the member's log has grown since its return, the member has completed a snapshot transfer. It is
     # still behind, so it is probably in a loop of transfers.
-    if member.log_grew_after > seen.now - back_for:
+    if member.log_grew_after > inputs.now - back_for:
         return SNAPSHOT_LOOP
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
 
 
-def of_disk(seen: CheckInput, peer: str) -> Cause | None:
+def of_disk(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause if a member's disk is full, or was full and the member has stored no entry since."""
-    if peer in seen.faults.full_disk:
+    if peer in inputs.faults.full_disk:
         return FULL_DISK
-    return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in seen.signs else None
+    return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in inputs.signs else None
 
 
-def why_lost(seen: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
+def why_lost(inputs: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
     """Return the ids of these missing voters, grouped by their cause. The key None means no known cause."""
     found: dict[Cause | None, list[str]] = {}
-    for peer in sorted(peers, key=seen.name):
-        found.setdefault(_why_lost(seen, peer), []).append(peer)
+    for peer in sorted(peers, key=inputs.name):
+        found.setdefault(_why_lost(inputs, peer), []).append(peer)
     return found
 
 
-def _why_lost(seen: CheckInput, peer: str) -> Cause | None:
+def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause for one missing voter. None if no known cause fits."""
-    member, absence = seen.state.members[peer], seen.voters[peer].absence
+    member, absence = inputs.state.members[peer], inputs.voters[peer].absence
     # If all voters keep going offline, ``standing.py`` assumes a rolling restart. But a rolling restart does
     # not lose the quorum. So if the quorum is lost, the repeated failures count as crashes.
-    crashes = member.is_flapping(seen.now) and seen.quorum is not None and seen.quorum.lost
+    crashes = member.is_flapping(inputs.now) and inputs.quorum is not None and inputs.quorum.lost
     # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before.
-    waits = seen.state.is_sealed(peer, seen.now) or observed(seen, peer) in of_failure(Failure.MEMBERSHIP)
+    waits = inputs.state.is_sealed(peer, inputs.now) or observed(inputs, peer) in of_failure(
+        Failure.MEMBERSHIP
+    )
     if (crashes or absence is Absence.REPEATED) and not waits:
         return CRASHES
     if absence is Absence.NOT_FOLLOWING:
-        return why_not_following(seen, peer)
+        return why_not_following(inputs, peer)
     if absence is Absence.CATCHING_UP:
-        return None if member.removed else why_behind(seen, peer)
+        return None if member.removed else why_behind(inputs, peer)
     if member.detected.state in {State.OFFLINE, State.RECOVERING}:
-        cause = why_offline(seen, peer)
+        cause = why_offline(inputs, peer)
         is_down = cause in {REFUSED, STOPPED_AFTER_STALL}
-        return FULL_DISK if is_down and peer in seen.faults.full_disk else cause
-    if may_lead(seen, peer):
+        return FULL_DISK if is_down and peer in inputs.faults.full_disk else cause
+    if may_lead(inputs, peer):
         return MAY_LEAD
-    if cause := of_disk(seen, peer):
+    if cause := of_disk(inputs, peer):
         return cause
     is_online = member.detected.state is State.ONLINE
-    return NO_ENTRIES if is_online and peer in seen.faults.without_entries else None
+    return NO_ENTRIES if is_online and peer in inputs.faults.without_entries else None

@@ -80,7 +80,7 @@ class CheckInput:
 
     state: ClusterState
     now: float
-    known: VoterInput
+    voter_input: VoterInput
     """The members, the leader and the reports, in the form that ``health/voters`` reads."""
     sidecar: SidecarStatus
     trends: Trends
@@ -102,17 +102,17 @@ class CheckInput:
     @cached_property
     def signs(self) -> ObservedSigns:
         """The signs of causes that any sidecar observes."""
-        return all_signs(self.known, self.sidecar, self.trends)
+        return all_signs(self.voter_input, self.sidecar, self.trends)
 
     @property
     def leader(self) -> Leadership:
         """The leader, as far as this node knows it."""
-        return self.known.leader
+        return self.voter_input.leader
 
     @cached_property
     def quorum(self) -> Quorum | None:
         """The quorum, or None if the members are unknown."""
-        return quorum_of(self.known, self.voters)
+        return quorum_of(self.voter_input, self.voters)
 
     @cached_property
     def failing(self) -> dict[str, Member]:
@@ -180,7 +180,7 @@ class Cause(Struct, frozen=True):
     """
     effect: str = ""
     """The sentence about the effect on writes. If it is empty, the ``effect`` of the check applies."""
-    urgent: bool = True
+    restart_helps: bool = True
     """Whether the ``restart`` rule of the check also applies with this cause.
 
     False if a restart is not the remedy. For example, a leader behind a firewall need not restart first.
@@ -220,16 +220,16 @@ class Finding(NamedTuple):
     """
     abandoned: bool = False
     """Whether the finding is about a member that a recovery with ``peers.json`` has left out."""
-    hold: float = 0.0
+    extra_wait: float = 0.0
     """Seconds that the problem stays pending in addition to ``raise_after``, because it may end by itself.
 
-    For example, a voter that is catching up gets more time. A hold does not affect a problem that fires.
+    For example, a voter that is catching up gets more time. A problem that fires is not affected.
     """
     is_recovering: bool = False
     """Whether the members that the finding names answer again.
 
-    The problem then keeps the longer of its old and its new ``hold``. Otherwise, the return of a member could
-    shorten the wait, and so fire the alert.
+    The problem then keeps the longer of its old and its new ``extra_wait``. Otherwise, the return of a member
+    could shorten the wait, and so fire the alert.
     """
     cause: Cause | None = None
     detail: str = ""
@@ -351,7 +351,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     Such a member can look online to a sidecar that can't see the member's main loop.
     """
-    is_outage: bool = False
+    ends_start_wait: bool = False
     """Whether another sidecar's report of this problem ends this sidecar's wait for the cluster's start.
 
     A new sidecar keeps its problems pending while the cluster may still be starting. If the problem fires at
@@ -364,8 +364,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     The dashboards list such a cluster before clusters that have only other tickets.
     """
 
-    # How the problem notifies. ``problems/covers.py`` says which alerts its alert inhibits.
-    states_effect: bool = False
+    # How the problem notifies. ``problems/inhibit_rules.py`` says which alerts its alert inhibits.
+    omits_writes_sentence: bool = False
     """Whether the notification omits the usual sentence about writes, such as "Writes still work."
 
     That sentence would contradict or repeat the summary.

@@ -53,7 +53,7 @@ GOSSIP_OF_LEADER: Final = Cause(
     _GOSSIP.step,
     "Gossip can't reach the leader {member}, so the other servers can't forward to it.",
     blocks_writes=None,
-    urgent=False,
+    restart_helps=False,
 )
 """The cause for a leader that has failed in gossip. Servers forward only to a leader that gossip reaches."""
 PORT_OF_LEADER: Final = Cause(
@@ -61,7 +61,7 @@ PORT_OF_LEADER: Final = Cause(
     "Open the firewalls for the Raft port of {member}: the other servers forward requests to it. Until then, "
     "send clients to it directly, or transfer leadership.",
     "Most servers can't connect to the Raft port of the leader {member}.",
-    urgent=False,
+    restart_helps=False,
 )
 """The cause for a leader whose Raft port most servers can't connect to, so that they can't forward writes.
 
@@ -76,14 +76,14 @@ NOT_FORWARDED: Final = Cause(
     _NO_FORWARDING.name,
     _NO_FORWARDING.step,
     "Most servers can't forward requests to the leader {member}.",
-    urgent=False,
+    restart_helps=False,
 )
 NOT_IN_GOSSIP: Final = Cause(
     "not_in_gossip",
     "On {member}, {join_gossip}. If that fails, open {gossip_port} for TCP and UDP. Later, add {retry_join} "
     "to all servers.",
     "The leader {member} is absent from the gossip of other servers.",
-    urgent=False,
+    restart_helps=False,
 )
 CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING, NOT_IN_GOSSIP)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
@@ -105,7 +105,7 @@ _REJOIN: Final = 35.0
 """Seconds that gossip gets to find a member again after its return. Gossip retries every 30 s."""
 
 
-def broken(seen: CheckInput) -> Iterator[Finding]:
+def broken(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding for each working member to which some connection fails, with the cause.
 
     A leader that has failed in gossip is left out, because ``leader_unresponsive`` reports it.
@@ -113,212 +113,221 @@ def broken(seen: CheckInput) -> Iterator[Finding]:
     If this node can't forward requests, the finding about that is added only if nothing else explains it: no
     connection is known to fail, and this node has not failed in gossip itself.
     """
-    known = [*_with_known_cause(seen)]
-    in_gossip = [peer for peer in failed_in_gossip(seen) if peer != seen.leader.id]
+    explained = [*_with_known_cause(inputs)]
+    in_gossip = [peer for peer in failed_in_gossip(inputs) if peer != inputs.leader.id]
     for peer in in_gossip:
-        cause = _CANT_FORWARD if (peer, Sign.REQUESTS_FAIL) in seen.signs else _GOSSIP
+        cause = _CANT_FORWARD if (peer, Sign.REQUESTS_FAIL) in inputs.signs else _GOSSIP
         yield Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=cause)
-    yield from known
-    if not known and seen.state.node.id not in in_gossip:
-        yield from _no_forwarding(seen)
+    yield from explained
+    if not explained and inputs.state.node.id not in in_gossip:
+        yield from _no_forwarding(inputs)
 
 
-def _no_forwarding(seen: CheckInput) -> Iterator[Finding]:
+def _no_forwarding(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding about the leader if the leader works, but this node can't forward requests to it."""
-    opinion, leader = seen.state.recent_opinion(seen.now), seen.leader.id
-    if opinion.cannot_forward and leader and _works(seen, leader):
+    opinion, leader = inputs.state.recent_opinion(inputs.now), inputs.leader.id
+    if opinion.cannot_forward and leader and _works(inputs, leader):
         effect = "fail" if opinion.requests_fail else "get a redirect"
-        detail = f"Requests to {seen.name(seen.state.node.id or '')} {effect}."
+        detail = f"Requests to {inputs.name(inputs.state.node.id or '')} {effect}."
         cause = NOT_IN_GOSSIP if leader in opinion.absent_from_gossip else _NO_FORWARDING
-        yield Finding(peer=leader, hold=_RECONNECT, cause=cause, detail=detail)
+        yield Finding(peer=leader, extra_wait=_RECONNECT, cause=cause, detail=detail)
 
 
-def not_forwarded(seen: CheckInput) -> Iterator[Finding]:
+def not_forwarded(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding about a working leader if at least half of the voters can't forward requests to it.
 
     Voters that are down count too, because they forward nothing.
     """
-    failing = {peer for peer, sign in seen.signs if sign == Sign.REQUESTS_FAIL and peer in seen.voters}
+    failing = {peer for peer, sign in inputs.signs if sign == Sign.REQUESTS_FAIL and peer in inputs.voters}
     if not failing:
         return
-    others = [voter.server.id for voter in seen.state.members.voters if voter.server.id not in failing]
+    others = [voter.server.id for voter in inputs.state.members.voters if voter.server.id not in failing]
     # The leader can advertise an address that no member has, so that its id is unknown. If all voters but one
     # fail to forward, the remaining one must be the leader.
-    leader = others[0] if len(others) == 1 and seen.leader.exists else seen.known.any_leader
-    most_fail = 2 * len(failing | _down(seen)) >= len(failing) + len(others)
-    if leader in others and most_fail and _works(seen, leader):
-        detail = f"Requests to {seen.state.names_of(failing)} fail."
-        absent = seen.state.recent_opinion(seen.now).absent_from_gossip
+    leader = others[0] if len(others) == 1 and inputs.leader.exists else inputs.voter_input.any_leader
+    most_fail = 2 * len(failing | _down(inputs)) >= len(failing) + len(others)
+    if leader in others and most_fail and _works(inputs, leader):
+        detail = f"Requests to {inputs.state.names_of(failing)} fail."
+        absent = inputs.state.recent_opinion(inputs.now).absent_from_gossip
         cause = NOT_FORWARDED if {leader, *failing}.isdisjoint(absent) else NOT_IN_GOSSIP
         yield Finding(peer=leader, raise_after=_RECONNECT, cause=cause, detail=detail)
 
 
-def _down(seen: CheckInput) -> set[str]:
+def _down(inputs: CheckInput) -> set[str]:
     """Return the voters that are offline, and so forward nothing.
 
     The other sidecars must agree: behind a firewall, all voters look offline.
     """
-    reports = seen.known.credible.values()
+    reports = inputs.voter_input.credible.values()
     working = {voter.peer for each in reports for voter in each.assessment.voters if voter.takes_part}
-    offline = {each.server.id for each in seen.state.members.voters if each.detected.state is State.OFFLINE}
+    offline = {each.server.id for each in inputs.state.members.voters if each.detected.state is State.OFFLINE}
     return offline - working if reports else set()
 
 
-def most_reach_leader(seen: CheckInput, finding: Finding) -> bool:
+def most_reach_leader(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether there is proof that enough followers reach the leader of an earlier finding again.
 
     Only then may the page end. A follower that is down, or whose sidecar does not report, proves nothing.
     """
-    voters = [member.server.id for member in seen.state.members.voters]
+    voters = [member.server.id for member in inputs.state.members.voters]
     if finding.cause is PORT_OF_LEADER:
-        reaching = sum(peer == finding.peer or _connects(seen, peer, finding.peer) for peer in voters)
+        reaching = sum(peer == finding.peer or _connects(inputs, peer, finding.peer) for peer in voters)
         return 2 * reaching >= len(voters)
-    return 2 * sum(peer == finding.peer or _forwards(seen, peer) for peer in voters) > len(voters)
+    return 2 * sum(peer == finding.peer or _forwards(inputs, peer) for peer in voters) > len(voters)
 
 
-def _connects(seen: CheckInput, follower: str, leader: str) -> bool:
+def _connects(inputs: CheckInput, follower: str, leader: str) -> bool:
     """Return whether a follower's sidecar can connect to the leader's Raft port."""
-    if follower == seen.state.node.id:
-        member = seen.state.members[leader]
-        return not member.never_connected and member.unconnected_for(seen.state.thresholds, seen.now) is None
-    received = seen.known.credible.get(follower)
+    if follower == inputs.state.node.id:
+        member = inputs.state.members[leader]
+        return (
+            not member.never_connected and member.unconnected_for(inputs.state.thresholds, inputs.now) is None
+        )
+    received = inputs.voter_input.credible.get(follower)
     contact = received.members.get(leader) if received else None
     return contact is not None and not contact.never_connected and contact.unconnected is None
 
 
-def _forwards(seen: CheckInput, follower: str) -> bool:
+def _forwards(inputs: CheckInput, follower: str) -> bool:
     """Return whether a follower's sidecar has had time to test the forwarding, and reports no failure."""
-    if follower == seen.state.node.id:
-        has_tested = seen.status is not None and seen.now - seen.state.started_at >= _FIRST_TEST
-    elif received := seen.known.credible.get(follower):
+    if follower == inputs.state.node.id:
+        has_tested = inputs.status is not None and inputs.now - inputs.state.started_at >= _FIRST_TEST
+    elif received := inputs.voter_input.credible.get(follower):
         has_tested = bool(received.leader) and (received.assessment.uptime or _FIRST_TEST) >= _FIRST_TEST
     else:
         return False
-    was_away = follower in seen.absent or seen.state.members[follower].failed_since(seen.now - _FIRST_TEST)
-    return has_tested and not was_away and (follower, Sign.REQUESTS_FAIL) not in seen.signs
+    was_away = follower in inputs.absent or inputs.state.members[follower].failed_since(
+        inputs.now - _FIRST_TEST
+    )
+    return has_tested and not was_away and (follower, Sign.REQUESTS_FAIL) not in inputs.signs
 
 
-def _works(seen: CheckInput, leader: str) -> bool:
+def _works(inputs: CheckInput, leader: str) -> bool:
     """Return whether the leader works, so that failed requests must be a fault of the forwarding.
 
     The leader must be online and take part. Its own sidecar must not report ``leader_unresponsive`` with a
     cause other than the forwarding.
     """
-    voter, received = seen.voters.get(leader), seen.known.credible.get(leader)
-    if voter is None or not voter.takes_part or leader in seen.failing:
+    voter, received = inputs.voters.get(leader), inputs.voter_input.credible.get(leader)
+    if voter is None or not voter.takes_part or leader in inputs.failing:
         return False
     if received is None or (key := ("leader_unresponsive", leader)) not in received.report.checks:
         return True
     return any((*key, cause.name) in received.report.causes for cause in (NOT_FORWARDED, NOT_IN_GOSSIP))
 
 
-def _with_known_cause(seen: CheckInput) -> Iterator[Finding]:
+def _with_known_cause(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members that others can't connect to.
 
     The evidence is a loopback address in the Raft configuration, a failed probe, or a sign.
     """
-    state = seen.state
+    state = inputs.state
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
-    yield from _failed_connections(seen)
-    for peer, sign in seen.signs:
+    yield from _failed_connections(inputs)
+    for peer, sign in inputs.signs:
         member = state.members.get(peer)
         if sign in _NOT_CONNECTABLE and member and not member.detected.down:
             yield Finding(
-                peer, hold=_RECONNECT, cause=_NOT_CONNECTABLE[sign], detail=causes.details(seen, [peer])
+                peer,
+                extra_wait=_RECONNECT,
+                cause=_NOT_CONNECTABLE[sign],
+                detail=causes.details(inputs, [peer]),
             )
 
 
-def can_tell(seen: CheckInput, finding: Finding) -> bool:
+def can_tell(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the source of an earlier finding still works.
 
     Only the node's API shows gossip and forwarding, so a finding with such a cause needs a recent status.
     """
     of_server = _GOSSIP, _CANT_FORWARD, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
-    return seen.status is not None or finding.cause not in of_server
+    return inputs.status is not None or finding.cause not in of_server
 
 
-def _failed_connections(seen: CheckInput) -> Iterator[Finding]:
+def _failed_connections(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members that work, although this sidecar can't connect to them."""
-    state = seen.state
-    if any(participation.may_be_blocked_here(seen.known, member) for member in seen.failing.values()):
-        yield _one_way(seen, seen.leader.id or "")
+    state = inputs.state
+    if any(
+        participation.may_be_blocked_here(inputs.voter_input, member) for member in inputs.failing.values()
+    ):
+        yield _one_way(inputs, inputs.leader.id or "")
         return
     for peer, member in state.members.items():
         # The member is online because its heartbeats arrive, but its host has stopped answering the probes.
         # That matters, because a follower forwards writes to the Raft port of its leader.
-        known = member.evidence
-        is_cut = seen.now - max(known.host_at, known.armed_at) >= state.thresholds.alone_after
-        is_other = peer not in seen.failing and member is not state.own
-        if is_cut and is_other and known.unanswered and known.host_at > NEVER:
-            yield _one_way(seen, peer)
+        evidence = member.evidence
+        is_cut = inputs.now - max(evidence.host_at, evidence.armed_at) >= state.thresholds.alone_after
+        is_other = peer not in inputs.failing and member is not state.own
+        if is_cut and is_other and evidence.unanswered and evidence.host_at > NEVER:
+            yield _one_way(inputs, peer)
     # If this node has no leader, it is itself the one behind the firewall, and blames no other member.
-    if seen.leader.exists is not False:
-        for peer, member in seen.failing.items():
-            if seen.is_refuted(peer) or participation.runs_but_refuses(seen.known, member):
-                yield _one_way(seen, peer)
+    if inputs.leader.exists is not False:
+        for peer, member in inputs.failing.items():
+            if inputs.is_refuted(peer) or participation.runs_but_refuses(inputs.voter_input, member):
+                yield _one_way(inputs, peer)
 
 
-def _one_way(seen: CheckInput, peer: str) -> Finding:
-    own = seen.name(seen.state.node.id or "")
+def _one_way(inputs: CheckInput, peer: str) -> Finding:
+    own = inputs.name(inputs.state.node.id or "")
     return Finding(
-        peer=peer, cause=causes.observed(seen, peer) or _ONE_WAY, detail=f"Connections from {own} fail."
+        peer=peer, cause=causes.observed(inputs, peer) or _ONE_WAY, detail=f"Connections from {own} fail."
     )
 
 
-def unreachable_leader(seen: CheckInput) -> Iterator[Finding]:
+def unreachable_leader(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding about a working leader if a majority of the voters can't connect to it.
 
     Voters that are down count toward that majority.
     """
-    state, thresholds = seen.state, seen.state.thresholds
-    leader = seen.known.any_leader or ""
-    if leader not in seen.voters or not seen.voters[leader].takes_part:
+    state, thresholds = inputs.state, inputs.state.thresholds
+    leader = inputs.voter_input.any_leader or ""
+    if leader not in inputs.voters or not inputs.voters[leader].takes_part:
         return
-    reports = state.reports.credible(thresholds, seen.now)
+    reports = state.reports.credible(thresholds, inputs.now)
     if leader in reports and reports[leader].denies_leading:
         # That member says that it does not lead. This node may hang, and keep naming its last leader.
         return
     contacts = (received.members.get(leader) for received in reports.values())
-    own = state.members[leader].unconnected_for(thresholds, seen.now)
+    own = state.members[leader].unconnected_for(thresholds, inputs.now)
     if own is None and not any(contact and contact.unconnected is not None for contact in contacts):
         # No sidecar fails to connect at present, and old reports alone prove nothing.
         return
     recent = {state.node.id, *reports}
     failing = {
         follower: seconds
-        for follower, targets in links.failed_connections(seen.known).items()
-        if follower in seen.voters
-        and (follower in recent or not seen.voters[follower].absence)
+        for follower, targets in links.failed_connections(inputs.voter_input).items()
+        if follower in inputs.voters
+        and (follower in recent or not inputs.voters[follower].absence)
         and (seconds := targets.get(leader)) is not None
     }
-    down = _down(seen) if failing.keys() - seen.absent else set()
-    if seen.quorum is not None and len(failing.keys() | down) >= seen.quorum.quorum:
+    down = _down(inputs) if failing.keys() - inputs.absent else set()
+    if inputs.quorum is not None and len(failing.keys() | down) >= inputs.quorum.quorum:
         # Wait for a possible failover. If the leader can't open connections either, the followers replace it
         # within this time, and no page is needed.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
         # Failures from before this finding count for half of the wait at most. They can be out of date: after
         # a partition is repaired, a report can arrive before its sidecar has probed the leader again.
-        since = max(seen.now - min(*failing.values(), wait / 2), state.node.leader_since)
+        since = max(inputs.now - min(*failing.values(), wait / 2), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 
 
-def failed_in_gossip(seen: CheckInput) -> list[str]:
+def failed_in_gossip(inputs: CheckInput) -> list[str]:
     """Return the members that are online in Raft, but that this node's gossip regards as failed.
 
     If gossip regards all other members as failed, and there are at least two, the fault is at this node. The
     result is then this node. The result is empty while gossip may still be looking for a member that has just
     returned.
     """
-    state, own = seen.state, seen.state.own
-    if own is None or seen.status is None or not state.node.opinion.failed_in_gossip:
+    state, own = inputs.state, inputs.state.own
+    if own is None or inputs.status is None or not state.node.opinion.failed_in_gossip:
         return []
     others = {
-        peer for peer, member in state.members.items() if member is not own and peer not in seen.failing
+        peer for peer, member in state.members.items() if member is not own and peer not in inputs.failing
     }
     failed = others.intersection(state.node.opinion.failed_in_gossip)
     involved = (own, *(state.members[peer] for peer in failed))
     if any(
-        member.transitions[State.ONLINE] > 1 and seen.now - member.returned_at < _REJOIN
+        member.transitions[State.ONLINE] > 1 and inputs.now - member.returned_at < _REJOIN
         for member in involved
     ):
         return []

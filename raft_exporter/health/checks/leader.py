@@ -93,58 +93,58 @@ PREVENT_ELECTIONS: Final = (
 """The observed causes that can keep the voters from electing a leader, such as an expired certificate."""
 
 
-def _no_leader(seen: CheckInput) -> Iterator[Finding]:
+def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if there is no lasting leader, although the quorum is not lost.
 
     There are three cases: new leaders keep failing within seconds; short interruptions keep recurring; or the
     leader is simply missing. The first two cases fire at once, because ``health/history`` reports them only
     after they have lasted for a while.
     """
-    quorum = seen.quorum
+    quorum = inputs.quorum
     if quorum is None or quorum.lost:
         return
-    since = seen.trends.elections.changing_since or seen.leader.missing_since
-    is_overdue = since is not None and seen.now - since >= seen.state.thresholds.no_leader_after
-    recurring_since = seen.trends.interruptions.recurring_since
-    if _leaders_keep_failing(seen):
-        yield _why_no_leader(seen)._replace(since=since, raise_after=0.0)
+    since = inputs.trends.elections.changing_since or inputs.leader.missing_since
+    is_overdue = since is not None and inputs.now - since >= inputs.state.thresholds.no_leader_after
+    recurring_since = inputs.trends.interruptions.recurring_since
+    if _leaders_keep_failing(inputs):
+        yield _why_no_leader(inputs)._replace(since=since, raise_after=0.0)
     elif recurring_since is not None and not is_overdue:
         yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING)
     elif since is not None:
-        yield _why_no_leader(seen)._replace(since=since)
+        yield _why_no_leader(inputs)._replace(since=since)
 
 
-def _leaders_keep_failing(seen: CheckInput) -> bool:
+def _leaders_keep_failing(inputs: CheckInput) -> bool:
     """Return whether leaders keep replacing each other, or an outage goes on after a short-lived leader."""
-    elections = seen.trends.elections
-    is_unserved = seen.leader.exists is False or seen.known.requests_fail
+    elections = inputs.trends.elections
+    is_unserved = inputs.leader.exists is False or inputs.voter_input.requests_fail
     return elections.changing_since is not None or (is_unserved and elections.keep_failing)
 
 
-def _why_no_leader(seen: CheckInput) -> Finding:
+def _why_no_leader(inputs: CheckInput) -> Finding:
     """Return a finding with the first cause that fits a missing leader. It has no cause if none fits."""
-    state, has_seal = seen.state, seen.sidecar.profile.has_seal
+    state, has_seal = inputs.state, inputs.sidecar.profile.has_seal
     # If entries are committed although no leader is named, Raft has elected a leader. The proof takes two
     # commits, because the last packet of the old leader can arrive at any time.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
-    if freed := [peer for peer in seen.voters if (peer, Sign.DISK_WAS_FULL) in seen.signs]:
+    if freed := [peer for peer in inputs.voters if (peer, Sign.DISK_WAS_FULL) in inputs.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
-    if has_seal and commits and state.reports.leader(state.thresholds, seen.now) is None:
+    if has_seal and commits and state.reports.leader(state.thresholds, inputs.now) is None:
         return Finding(cause=_NOT_ACTIVE)
-    if finding := _with_sign(seen):
+    if finding := _with_sign(inputs):
         return finding
-    if crashing := [peer for peer in seen.voters if state.members[peer].is_flapping(seen.now)]:
+    if crashing := [peer for peer in inputs.voters if state.members[peer].is_flapping(inputs.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
-    if has_seal and seen.trends.elections.changing_since is None:
+    if has_seal and inputs.trends.elections.changing_since is None:
         return Finding(cause=NO_ELECTION_OR_AUDIT)
-    return Finding(cause=SHORT_LIVED if _leaders_keep_failing(seen) else None)
+    return Finding(cause=SHORT_LIVED if _leaders_keep_failing(inputs) else None)
 
 
-def _with_sign(seen: CheckInput) -> Finding | None:
+def _with_sign(inputs: CheckInput) -> Finding | None:
     """Return a finding with the first cause in ``PREVENT_ELECTIONS`` that is observed, and its voters."""
     for cause in PREVENT_ELECTIONS:
-        if voters := [peer for peer in seen.voters if causes.observed(seen, peer) is cause]:
-            return Finding(cause=cause, members=voters, detail=causes.details(seen, voters))
+        if voters := [peer for peer in inputs.voters if causes.observed(inputs, peer) is cause]:
+            return Finding(cause=cause, members=voters, detail=causes.details(inputs, voters))
     return None
 
 
@@ -174,29 +174,29 @@ NO_LEADER: Final = HealthCheck(
 )
 
 
-def _leader_stalled(seen: CheckInput) -> Iterator[Finding]:
+def _leader_stalled(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the leader is stalled: its main loop or its whole process hangs."""
-    member = seen.failing.get(seen.leader.id or _last_leader_if_stalled(seen))
-    if member is None or member.detected.state is not State.STALLED or seen.is_refuted(member.server.id):
+    member = inputs.failing.get(inputs.leader.id or _last_leader_if_stalled(inputs))
+    if member is None or member.detected.state is not State.STALLED or inputs.is_refuted(member.server.id):
         return
     if member.detected.reason is Reason.MAIN_LOOP_SILENT and (heard_at := member.main_loop_heard_at) > NEVER:
         # Only the main loop hangs. The leader's heartbeats continue, so the followers elect no other leader,
         # and the page need not wait for an election.
-        yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * seen.state.thresholds.unit)
+        yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * inputs.state.thresholds.unit)
     else:
         yield Finding(peer=member.server.id, since=member.detected.since)
 
 
-def _last_leader_if_stalled(seen: CheckInput) -> str:
+def _last_leader_if_stalled(inputs: CheckInput) -> str:
     """Return the id of the last known leader if its main loop hangs, and it may still lead. Else empty.
 
     This is for the case that no source names a leader any longer. In some systems, a follower asks the leader
     who leads. So the follower names no leader when the leader's API hangs too, although the leader's
     heartbeats still prevent an election.
     """
-    last = seen.state.node.leader_id
-    is_stalled = last in seen.failing and seen.failing[last].detected.reason is Reason.MAIN_LOOP_SILENT
-    return last if is_stalled and causes.may_lead(seen, last) else ""
+    last = inputs.state.node.leader_id
+    is_stalled = last in inputs.failing and inputs.failing[last].detected.reason is Reason.MAIN_LOOP_SILENT
+    return last if is_stalled and causes.may_lead(inputs, last) else ""
 
 
 LEADER_STALLED: Final = HealthCheck(
@@ -232,7 +232,7 @@ _API_DOWN: Final = Cause(
     "The API of the leader {member} is not responding.",
     # Writes through the other servers still work, because they are not forwarded to the API port.
     blocks_writes=False,
-    urgent=False,
+    restart_helps=False,
 )
 _NO_COMMITS: Final = Cause(
     "no_commits",
@@ -240,7 +240,7 @@ _NO_COMMITS: Final = Cause(
     "voters to store the entry.",
     "The leader {member} can't commit entries.",
     # The leader need not restart first, because the followers can be the cause.
-    urgent=False,
+    restart_helps=False,
 )
 PROBES_FAIL: Final = Cause(
     "probes_fail",
@@ -248,38 +248,38 @@ PROBES_FAIL: Final = Cause(
     "server log. Do not restart a server without knowing the cause.",
     "The write probes fail, although {member} is the leader.",
     effect="Writes are blocked.",
-    urgent=False,  # the real cause is unknown, so a restart of the leader may be wrong
+    restart_helps=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
-    sign: replace(cause, blocks_writes=False, urgent=False)  # existing connections still carry writes
+    sign: replace(cause, blocks_writes=False, restart_helps=False)  # existing connections still carry writes
     for sign, cause in (causes.BY_SIGN | causes.OF_API_CERTIFICATE).items()
     if MEANINGS[sign].refuses_clients
 }
 
 
-def _leader_unresponsive(seen: CheckInput) -> Iterator[Finding]:
+def _leader_unresponsive(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if clients can't write, although the leader stays leader.
 
     Several faults can cause that. Only the first one that is found is reported.
     """
     gossip = (
         Finding(peer=peer, cause=connections.GOSSIP_OF_LEADER)
-        for peer in connections.failed_in_gossip(seen)
-        if peer == seen.leader.id
+        for peer in connections.failed_in_gossip(inputs)
+        if peer == inputs.leader.id
     )
     findings = (
-        connections.unreachable_leader(seen),
+        connections.unreachable_leader(inputs),
         gossip,
-        _refuses_clients(seen),
-        _unserved(seen),
-        _no_commits(seen),
-        connections.not_forwarded(seen),
-        _probes_fail(seen),
+        _refuses_clients(inputs),
+        _unserved(inputs),
+        _no_commits(inputs),
+        connections.not_forwarded(inputs),
+        _probes_fail(inputs),
     )
     return islice(chain(*findings), 1)
 
 
-def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
+def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the write probes fail for longer than a failover, and no other page says why.
 
     For example, a server that has lost its encryption key has a healthy Raft, but refuses all writes.
@@ -287,77 +287,77 @@ def _probes_fail(seen: CheckInput) -> Iterator[Finding]:
     After an election or another outage, the leader first gets ``_TAKES_OVER`` seconds. Otherwise, the last
     second of a long outage would page again.
     """
-    since, leader = seen.trends.probes.failing_since, seen.known.any_leader
-    if since is None or leader is None or leader not in seen.state.members:
+    since, leader = inputs.trends.probes.failing_since, inputs.voter_input.any_leader
+    if since is None or leader is None or leader not in inputs.state.members:
         return
-    free_since = max(seen.state.node.leader_since, seen.other_outage_at)
+    free_since = max(inputs.state.node.leader_since, inputs.other_outage_at)
     # The finding appears only when it is due, and is never pending. All causes of this check share one timer,
     # so the other causes would inherit its start, and fire too early.
-    if seen.now - since >= _FAILOVER and seen.now - free_since >= _TAKES_OVER:
+    if inputs.now - since >= _FAILOVER and inputs.now - free_since >= _TAKES_OVER:
         yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
 
 
-def _refuses_clients(seen: CheckInput) -> Iterator[Finding]:
+def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:
     """Yield this node if it leads, and new connections to its API fail for every client."""
-    own = seen.state.node.id or ""
-    if (cause := _REFUSES_CLIENTS.get(seen.sidecar.api_sign)) and seen.known.any_leader == own:
+    own = inputs.state.node.id or ""
+    if (cause := _REFUSES_CLIENTS.get(inputs.sidecar.api_sign)) and inputs.voter_input.any_leader == own:
         yield Finding(peer=own, cause=cause)
 
 
-def _no_commits(seen: CheckInput) -> Iterator[Finding]:
+def _no_commits(inputs: CheckInput) -> Iterator[Finding]:
     """Yield this node if it leads and commits nothing, and neither a stall nor a lost quorum explains that.
 
     ``commit_stalled`` detects this, but only opens a ticket. This finding turns it into a page.
     """
-    own = seen.state.node.id or ""
-    if seen.commits_nothing and own not in seen.failing and not (seen.quorum and seen.quorum.lost):
+    own = inputs.state.node.id or ""
+    if inputs.commits_nothing and own not in inputs.failing and not (inputs.quorum and inputs.quorum.lost):
         yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
 
 
-def _unserved(seen: CheckInput) -> Iterator[Finding]:
+def _unserved(inputs: CheckInput) -> Iterator[Finding]:
     """Yield this node if its Raft works, but its server does not answer the requests that need a leader.
 
     The node's API may be too hung to report its role. So this node counts as the leader unless another node
     claims to lead.
     """
-    state, node, own = seen.state, seen.state.node, seen.state.own
+    state, node, own = inputs.state, inputs.state.node, inputs.state.own
     if node.unserved_since is None or own is None or own.detected.state is not State.ONLINE:
         return
     # Some APIs wait for the other members before they answer. A failing member then explains a slow answer,
     # and the leader is not to blame.
-    if seen.failing and seen.sidecar.api_may_wait:
+    if inputs.failing and inputs.sidecar.api_may_wait:
         return
     since = max(node.unserved_since, own.detected.since)
     # The request has been unanswered for longer than a busy leader needs, and that result is recent.
-    waits = node.requested_at - since >= _SLOW_ANSWER and seen.now - node.requested_at < 2 * _SLOW_ANSWER
-    if waits and state.reports.leader(state.thresholds, seen.now) in {None, node.id}:
-        cause = _AUDIT if seen.sidecar.profile.has_seal else None
+    waits = node.requested_at - since >= _SLOW_ANSWER and inputs.now - node.requested_at < 2 * _SLOW_ANSWER
+    if waits and state.reports.leader(state.thresholds, inputs.now) in {None, node.id}:
+        cause = _AUDIT if inputs.sidecar.profile.has_seal else None
         if state.is_api_down:
             cause = _API_DOWN
         # Each answer advances ``since``. Passing it as ``progress`` restarts the timer of the problem.
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
-def _can_tell_service(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar has the evidence that would show the end of a ``leader_unresponsive``.
 
     Which evidence that is depends on the cause of the earlier ``finding``.
     """
-    node = seen.state.node
+    node = inputs.state.node
     if finding.cause is PROBES_FAIL:
-        return seen.trends.probes.work or not seen.trends.probes.is_on
+        return inputs.trends.probes.work or not inputs.trends.probes.is_on
     if finding.cause is _NO_COMMITS:
-        return has_commits(seen, finding)
+        return has_commits(inputs, finding)
     if finding.cause in {None, _AUDIT, _API_DOWN}:
-        return _serves_or_follows(seen) or seen.now - node.requested_at < _SLOW_ANSWER
+        return _serves_or_follows(inputs) or inputs.now - node.requested_at < _SLOW_ANSWER
     if finding.cause in {connections.PORT_OF_LEADER, connections.NOT_FORWARDED, connections.NOT_IN_GOSSIP}:
-        return connections.most_reach_leader(seen, finding)
-    return connections.can_tell(seen, finding)
+        return connections.most_reach_leader(inputs, finding)
+    return connections.can_tell(inputs, finding)
 
 
-def _serves_or_follows(seen: CheckInput) -> bool:
+def _serves_or_follows(inputs: CheckInput) -> bool:
     """Return whether this node is a follower, or a leader that has served its last request."""
-    node = seen.state.node
+    node = inputs.state.node
     return node.role is Role.FOLLOWER or (node.requested_at > NEVER and node.unserved_since is None)
 
 
@@ -395,10 +395,10 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
 )
 
 
-def _apply_stalled(seen: CheckInput) -> Iterator[Finding]:
-    since = seen.trends.state_machine.stuck_since
-    if since is not None and seen.now - since >= _STUCK and seen.state.role(seen.now) is Role.LEADER:
-        yield Finding(peer=seen.state.node.id or "", since=since)
+def _apply_stalled(inputs: CheckInput) -> Iterator[Finding]:
+    since = inputs.trends.state_machine.stuck_since
+    if since is not None and inputs.now - since >= _STUCK and inputs.state.role(inputs.now) is Role.LEADER:
+        yield Finding(peer=inputs.state.node.id or "", since=since)
 
 
 APPLY_STALLED: Final = HealthCheck(
@@ -414,7 +414,7 @@ APPLY_STALLED: Final = HealthCheck(
     effect="Writes hang.",
     one_sidecar=True,
     needs=(COMMITS,),
-    can_tell=lambda seen, _: seen.trends.state_machine.has_worked,
+    can_tell=lambda inputs, _: inputs.trends.state_machine.has_worked,
     restart=Restart.FIRST,
     of_leader=True,
     warm_up=_STUCK + 5,
@@ -430,11 +430,11 @@ LEADER_DEPOSED: Final = HealthCheck(
     stated_effect="Writes to one server fail.",
     solved="{member} wrongly claimed to be active.",
     step=f"Send clients to the other servers. Then restart {{member}} {IF_SAFE}.",
-    condition=lambda seen: [Finding()] if seen.status and seen.status.still_active else [],
+    condition=lambda inputs: [Finding()] if inputs.status and inputs.status.still_active else [],
     subject=Subject.NODE,
     can_tell=has_status,
     warm_up=35.0,
-    states_effect=True,
+    omits_writes_sentence=True,
 )
 
 
@@ -469,16 +469,16 @@ _UNTRUSTED: Final = Cause(
 )
 
 
-def _writes_unknown(seen: CheckInput) -> Iterator[Finding]:
+def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if no sidecar names a leader, and no other check explains why.
 
     For example, all servers are sealed, or they all reject the sidecars' token.
     """
-    state, reports = seen.state, seen.state.reports.credible(seen.state.thresholds, seen.now).values()
-    if seen.leader.exists or any(received.leader for received in reports) or _sees_enough(seen):
+    state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
+    if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
         return
-    finding = _why_blind(seen.sidecar)
-    needs_keys = finding.cause is ALL_SEALED and seen.sidecar.auto_unseal is False
+    finding = _why_blind(inputs.sidecar)
+    needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
     yield finding._replace(raise_after=None if state.knows_members else wait, members=(state.node.id or "",))
 
@@ -498,19 +498,19 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
     return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
 
 
-def _sees_enough(seen: CheckInput) -> bool:
+def _sees_enough(inputs: CheckInput) -> bool:
     """Return whether ``writes_unknown`` is unnecessary, although no sidecar names a leader.
 
     That is so if another check already reports the outage. It is also so if a quorum of voters takes part, in
     a set-up whose sources never show a leader.
     """
-    quorum, own = seen.quorum, seen.state.own
+    quorum, own = inputs.quorum, inputs.state.own
     if quorum is None:
         return False
-    if seen.outage_is_named or seen.leader.exists is False:
-        return seen.outage_is_named
-    has_lost_api = seen.state.is_api_down and not (own and own.detected.state in DOWN)
-    return not has_lost_api and sum(voter.takes_part for voter in seen.voters.values()) >= quorum.quorum
+    if inputs.outage_is_named or inputs.leader.exists is False:
+        return inputs.outage_is_named
+    has_lost_api = inputs.state.is_api_down and not (own and own.detected.state in DOWN)
+    return not has_lost_api and sum(voter.takes_part for voter in inputs.voters.values()) >= quorum.quorum
 
 
 WRITES_UNKNOWN: Final = HealthCheck(
@@ -526,5 +526,5 @@ WRITES_UNKNOWN: Final = HealthCheck(
     condition=_writes_unknown,
     causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
     doubts_writes=True,
-    states_effect=True,
+    omits_writes_sentence=True,
 )

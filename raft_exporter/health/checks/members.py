@@ -63,50 +63,54 @@ the leader waits much less.
 """
 
 
-def _in_state(seen: CheckInput, states: Collection[State]) -> Iterator[Finding]:
+def _in_state(inputs: CheckInput, states: Collection[State]) -> Iterator[Finding]:
     """Yield a finding for each member that is in one of these states, with its cause.
 
     A member is left out if it is proven to take part, or if a firewall of this host may explain its state.
     """
-    for peer, member in seen.failing.items():
+    for peer, member in inputs.failing.items():
         detected = member.detected
-        if detected.state not in states or seen.is_refuted(peer) or may_be_blocked_here(seen.known, member):
+        if (
+            detected.state not in states
+            or inputs.is_refuted(peer)
+            or may_be_blocked_here(inputs.voter_input, member)
+        ):
             continue
         cause = None
-        if causes.may_lead(seen, peer):
+        if causes.may_lead(inputs, peer):
             cause = causes.MAY_LEAD
         elif detected.state in {State.OFFLINE, State.RECOVERING}:
-            cause = causes.why_offline(seen, peer)
+            cause = causes.why_offline(inputs, peer)
         elif detected.reason is Reason.MAIN_LOOP_SILENT:
-            cause = causes.why_behind(seen, peer)
+            cause = causes.why_behind(inputs, peer)
         elif detected.reason is Reason.PROCESS_SILENT:
-            cause = causes.by_reason(seen, peer)
+            cause = causes.by_reason(inputs, peer)
         yield Finding(
             peer,
             detected.since,
             abandoned=member.abandoned,
-            hold=recovery_time(seen.state.thresholds) if detected.state is State.RECOVERING else 0.0,
+            extra_wait=recovery_time(inputs.state.thresholds) if detected.state is State.RECOVERING else 0.0,
             cause=cause,
-            detail=_detail(seen, peer, cause),
+            detail=_detail(inputs, peer, cause),
         )
 
 
-def _detail(seen: CheckInput, peer: str, cause: Cause | None) -> str:
+def _detail(inputs: CheckInput, peer: str, cause: Cause | None) -> str:
     if cause is causes.STRANGER:
-        return f"That node has the id {seen.state.identities.other_id(peer)}."
-    if addresses := causes.details(seen, [peer]):
+        return f"That node has the id {inputs.state.identities.other_id(peer)}."
+    if addresses := causes.details(inputs, [peer]):
         return addresses
-    member = seen.state.members[peer]
+    member = inputs.state.members[peer]
     detected = member.detected
     why = f"Reason: {REASONS[detected.reason]}." if cause is None and detected.state is State.OFFLINE else ""
     removed = "The cluster has removed it." if member.removed else ""
-    return " ".join(filter(None, (why, _higher_term(seen, peer), removed)))
+    return " ".join(filter(None, (why, _higher_term(inputs, peer), removed)))
 
 
-def _higher_term(seen: CheckInput, peer: str) -> str:
+def _higher_term(inputs: CheckInput, peer: str) -> str:
     """Return a sentence if the term of a member is above that of the leader."""
-    status, term = seen.state.node.status, seen.state.members[peer].term
-    if status is None or status.term is None or not seen.leader.exists or (term or 0) <= status.term:
+    status, term = inputs.state.node.status, inputs.state.members[peer].term
+    if status is None or status.term is None or not inputs.leader.exists or (term or 0) <= status.term:
         return ""
     return f"Its term is {term} and the leader's is {status.term}, so it may force an election."
 
@@ -119,7 +123,7 @@ PEER_OFFLINE: Final = HealthCheck(
     summary="{member} is offline.",
     solved="{member} was offline.",
     step=f"{causes.SEE_LOG} Start the server if it is not running.",
-    condition=lambda seen: _in_state(seen, {State.OFFLINE, State.RECOVERING}),
+    condition=lambda inputs: _in_state(inputs, {State.OFFLINE, State.RECOVERING}),
     subject=Subject.MEMBER,
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
@@ -127,7 +131,7 @@ PEER_OFFLINE: Final = HealthCheck(
     causes=causes.OFFLINE,
     lowers_tolerance=True,
     caused_by_restart=True,
-    is_outage=True,
+    ends_start_wait=True,
     member_is_out=True,
 )
 _NOT_APPLYING: Final = Cause(
@@ -138,15 +142,17 @@ _NOT_APPLYING: Final = Cause(
 )
 
 
-def _peer_stalled(seen: CheckInput) -> Iterator[Finding]:
+def _peer_stalled(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the followers that are stalled, or that apply no entries. A stalled leader has its own checks."""
-    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in seen.faults.not_applying)
+    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in inputs.faults.not_applying)
     return (
-        finding for finding in (*stuck, *_in_state(seen, {State.STALLED})) if finding.peer != seen.leader.id
+        finding
+        for finding in (*stuck, *_in_state(inputs, {State.STALLED}))
+        if finding.peer != inputs.leader.id
     )
 
 
-def _can_tell_applying(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_applying(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar would notice that a member's hung state machine works again.
 
     Only the member's own sidecar sees the state machine, so the others need its report. For a stall with
@@ -154,9 +160,9 @@ def _can_tell_applying(seen: CheckInput, finding: Finding) -> bool:
     """
     if finding.cause is not _NOT_APPLYING:
         return True
-    if finding.peer == seen.state.node.id:
-        return seen.trends.state_machine.has_worked
-    received = seen.state.reports.latest().get(finding.peer)
+    if finding.peer == inputs.state.node.id:
+        return inputs.trends.state_machine.has_worked
+    received = inputs.state.reports.latest().get(finding.peer)
     if received is None or finding.peer in received.assessment.cant_tell_members:
         return False
     return received.assessment.uptime is None or received.assessment.uptime > _RELAYED
@@ -192,26 +198,26 @@ PEER_STALLED: Final = HealthCheck(
 )
 
 
-def _replication_stalled(seen: CheckInput) -> Iterator[Finding]:
+def _replication_stalled(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members whose logs do not grow, although the leader has more entries.
 
     The time is measured up to the member's last known log position, and not up to the present. So an old
     position alone raises nothing.
     """
-    for peer, member in seen.state.members.items():
-        exceeded_at = seen.trends.log.exceeded_at(member.last_log_index, seen.now)
+    for peer, member in inputs.state.members.items():
+        exceeded_at = inputs.trends.log.exceeded_at(member.last_log_index, inputs.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
-        if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, seen.now):
-            cause = causes.of_disk(seen, peer) or causes.why_behind(seen, peer)
+        if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, inputs.now):
+            cause = causes.of_disk(inputs, peer) or causes.why_behind(inputs, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
             )
 
 
-def _can_tell_replication(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_replication(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether a member's log is known to have caught up or to grow, or it installs a snapshot."""
-    member, behind = seen.state.members[finding.peer], seen.trends.log.behind.get(finding.peer)
-    grows = seen.now - member.log_grew_after < _WITHOUT_ENTRIES
+    member, behind = inputs.state.members[finding.peer], inputs.trends.log.behind.get(finding.peer)
+    grows = inputs.now - member.log_grew_after < _WITHOUT_ENTRIES
     installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
     return grows or installs or (behind is not None and behind <= CAUGHT_UP)
 
@@ -235,12 +241,12 @@ REPLICATION_STALLED: Final = HealthCheck(
 )
 
 
-def _commit_stalled(seen: CheckInput) -> Iterator[Finding]:
-    status = seen.status
+def _commit_stalled(inputs: CheckInput) -> Iterator[Finding]:
+    status = inputs.status
     if status is None or status.commit_index is None or status.last_log_index is None:
         return
     waiting = status.last_log_index - status.commit_index
-    if seen.state.role(seen.now) is Role.LEADER and waiting > 0:
+    if inputs.state.role(inputs.now) is Role.LEADER and waiting > 0:
         yield Finding(progress=status.commit_index, detail=f"Entries that are waiting: {waiting}.")
 
 
@@ -261,10 +267,10 @@ COMMIT_STALLED: Final = HealthCheck(
 )
 
 
-def _commit_slow(seen: CheckInput) -> Iterator[Finding]:
+def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
     # The commit times are up to a minute old, so check that this node still leads.
-    if seen.trends.slow_commits and seen.state.role(seen.now) is Role.LEADER:
-        yield Finding(detail=seen.trends.slow_commits)
+    if inputs.trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
+        yield Finding(detail=inputs.trends.slow_commits)
 
 
 COMMIT_SLOW: Final = HealthCheck(
@@ -300,20 +306,20 @@ VOTERS_MISSING: Final = HealthCheck(
 )
 
 
-def _flapping(seen: CheckInput) -> Iterator[Finding]:
-    for peer, member in seen.state.members.items():
-        if member.is_flapping(seen.now):
+def _flapping(inputs: CheckInput) -> Iterator[Finding]:
+    for peer, member in inputs.state.members.items():
+        if member.is_flapping(inputs.now):
             yield Finding(peer=peer, detail="That happened four times in 15 minutes, or five times in 45.")
-        elif seen.sidecar.restart_time and _crashes_daily(seen, member):
+        elif inputs.sidecar.restart_time and _crashes_daily(inputs, member):
             yield Finding(peer=peer, detail="That happened four times within a day.")
 
 
-def _crashes_daily(seen: CheckInput, member: Member) -> bool:
+def _crashes_daily(inputs: CheckInput, member: Member) -> bool:
     """Return whether a member went offline four times within a day, and rolling restarts do not explain it.
 
     If such a member is back within the restart time each time, no other alert reports its crashes.
     """
-    return member.fails_daily(seen.now) and not is_rolling_restart(seen.known, member)
+    return member.fails_daily(inputs.now) and not is_rolling_restart(inputs.voter_input, member)
 
 
 _WHY_OFFLINE: Final = (
@@ -337,23 +343,23 @@ PEER_FLAPPING: Final = HealthCheck(
 )
 
 
-def _peer_unreachable(seen: CheckInput) -> Iterator[Finding]:
+def _peer_unreachable(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members that run, but that some nodes can't reach.
 
     There can be several findings about one member. The last one counts, so the more precise ones come later.
     """
-    state = seen.state
-    not_following = [peer for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
-    hold = state.thresholds.join_grace + REJOIN_TIME
+    state = inputs.state
+    not_following = [peer for peer, voter in inputs.voters.items() if voter.absence is Absence.NOT_FOLLOWING]
+    extra_wait = state.thresholds.join_grace + REJOIN_TIME
     for peer in not_following:
-        cause = causes.why_not_following(seen, peer)
-        yield Finding(peer=peer, hold=hold, cause=cause, detail=causes.details(seen, [peer]))
-    asymmetric = _in_state(seen, {State.ASYMMETRIC})
+        cause = causes.why_not_following(inputs, peer)
+        yield Finding(peer=peer, extra_wait=extra_wait, cause=cause, detail=causes.details(inputs, [peer]))
+    asymmetric = _in_state(inputs, {State.ASYMMETRIC})
     findings = [finding for finding in asymmetric if finding.peer not in state.identities.at_loopback]
-    findings += connections.broken(seen)
+    findings += connections.broken(inputs)
     # If this node does not follow the leader of a working cluster, the fault is at this end of each link. So
     # it blames no other member.
-    is_cut_off = bool(findings) and following(seen.known).get(state.node.id or "") is False
+    is_cut_off = bool(findings) and following(inputs.voter_input).get(state.node.id or "") is False
     yield from (finding for finding in findings if not is_cut_off or finding.peer == state.node.id)
 
 
@@ -377,27 +383,27 @@ PEER_UNREACHABLE: Final = HealthCheck(
 )
 
 
-def _follower_lagging(seen: CheckInput) -> Iterator[Finding]:
+def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
     """If this node leads, yield the followers that stay far behind, or take too long for a snapshot."""
-    state = seen.state
-    if state.role(seen.now) is not Role.LEADER:
+    state = inputs.state
+    if state.role(inputs.now) is not Role.LEADER:
         return
-    stores_nothing = {*seen.faults.without_entries, *seen.faults.full_disk}
-    lagging = dict(seen.trends.log.lagging(seen.now))
+    stores_nothing = {*inputs.faults.without_entries, *inputs.faults.full_disk}
+    lagging = dict(inputs.trends.log.lagging(inputs.now))
     for peer, member in state.members.items():
-        behind, tried = lagging.get(peer, 0.0), seen.trends.log.catches_up_for(peer, seen.now)
+        behind, tried = lagging.get(peer, 0.0), inputs.trends.log.catches_up_for(peer, inputs.now)
         if peer in stores_nothing or member.detected.state is not State.ONLINE:
             continue
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
             detail = f"It has been trying for {tried:.0f} s."
-            yield Finding(peer=peer, cause=causes.why_behind(seen, peer), detail=detail)
+            yield Finding(peer=peer, cause=causes.why_behind(inputs, peer), detail=detail)
         elif behind > _BEHIND:
             yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
 
 
-def _can_tell_lag(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_lag(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether a member's lag is known to be small, or has been measured for a whole minute."""
-    log = seen.trends.log
+    log = inputs.trends.log
     behind = log.behind.get(finding.peer)
     return behind is not None and (behind <= _BEHIND or log.has_minute_of(finding.peer))
 
@@ -424,20 +430,26 @@ FOLLOWER_LAGGING: Final = HealthCheck(
 )
 
 
-def _term_too_high(seen: CheckInput) -> Iterator[Finding]:
+def _term_too_high(inputs: CheckInput) -> Iterator[Finding]:
     return (
-        Finding(peer=peer, detail=text) for peer in seen.state.members if (text := _higher_term(seen, peer))
+        Finding(peer=peer, detail=text)
+        for peer in inputs.state.members
+        if (text := _higher_term(inputs, peer))
     )
 
 
-def _can_tell_terms(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_terms(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar can compare a member's term with the leader's.
 
     The sidecar takes its own node's term as the leader's term. So the comparison is impossible if the member
     is this node.
     """
-    known = seen.status and seen.status.term, seen.state.members[finding.peer].term, seen.leader.exists
-    return finding.peer != seen.state.node.id and None not in known
+    needed = (
+        inputs.status and inputs.status.term,
+        inputs.state.members[finding.peer].term,
+        inputs.leader.exists,
+    )
+    return finding.peer != inputs.state.node.id and None not in needed
 
 
 TERM_TOO_HIGH: Final = HealthCheck(
@@ -461,12 +473,12 @@ _LEADERS_STOP: Final = Cause(
 )
 
 
-def _leader_unstable(seen: CheckInput) -> Iterator[Finding]:
-    changes = seen.trends.leader_changes
+def _leader_unstable(inputs: CheckInput) -> Iterator[Finding]:
+    changes = inputs.trends.leader_changes
     # A rolling restart can change the leader once for each voter.
-    if changes > seen.trends.voters.most(CHURN, seen.now) > 0:
+    if changes > inputs.trends.voters.most(CHURN, inputs.now) > 0:
         detail = f"That happened {changes} times in the last 15 minutes."
-        stops = {each.server.id: each.stops_since(seen.now - CHURN) for each in seen.state.members.voters}
+        stops = {each.server.id: each.stops_since(inputs.now - CHURN) for each in inputs.state.members.voters}
         # Name the servers that went offline as the cause, if their stops can explain more than half of the
         # leader changes.
         if 2 * sum(stops.values()) > changes:
@@ -495,30 +507,30 @@ _INVALID_CERTIFICATES: Final = (
 )
 
 
-def _certificate_expiring(seen: CheckInput) -> Iterator[Finding]:
+def _certificate_expiring(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members with a certificate that expires soon, or is already invalid.
 
     Of several findings about one member, the last one counts. So the certificate that expires first comes
     last, and an invalid one comes after that.
     """
-    for peer, left, lifetime in sorted(_certificates(seen), key=lambda row: -row[1]):
+    for peer, left, lifetime in sorted(_certificates(inputs), key=lambda row: -row[1]):
         if expires_soon(left, lifetime):
             yield Finding(peer=peer, detail=f"It expires in {in_words(left)}.")
-    for peer in seen.state.members if seen.signs else ():
-        if (cause := causes.observed(seen, peer)) in _INVALID_CERTIFICATES:
+    for peer in inputs.state.members if inputs.signs else ():
+        if (cause := causes.observed(inputs, peer)) in _INVALID_CERTIFICATES:
             yield Finding(peer=peer, raise_after=10.0, cause=cause)
 
 
-def _certificates(seen: CheckInput) -> Iterator[tuple[str, float, float | None]]:
+def _certificates(inputs: CheckInput) -> Iterator[tuple[str, float, float | None]]:
     """Yield the member, the remaining seconds and the lifetime of each known certificate."""
-    for peer, member in seen.state.members.items():
-        if member.certificate_end is not None and peer not in seen.failing:
-            yield peer, member.certificate_end - seen.now, member.certificate_lifetime
-    if (own := seen.state.own) and (api := seen.sidecar.api_certificate):
-        yield own.server.id, api.unix_end - seen.sidecar.unix_time, api.lifetime
+    for peer, member in inputs.state.members.items():
+        if member.certificate_end is not None and peer not in inputs.failing:
+            yield peer, member.certificate_end - inputs.now, member.certificate_lifetime
+    if (own := inputs.state.own) and (api := inputs.sidecar.api_certificate):
+        yield own.server.id, api.unix_end - inputs.sidecar.unix_time, api.lifetime
 
 
-def _can_tell_expiry(seen: CheckInput, finding: Finding) -> bool:
+def _can_tell_expiry(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar would notice the renewal of a member's certificate.
 
     For a certificate that expires soon, the sidecar must know the expiry date. A finding with a cause is
@@ -526,8 +538,8 @@ def _can_tell_expiry(seen: CheckInput, finding: Finding) -> bool:
     """
     if finding.cause is not None:
         return True
-    may_be_of_api = finding.peer == seen.state.node.id and seen.state.is_api_down
-    return not may_be_of_api and any(peer == finding.peer for peer, _, _ in _certificates(seen))
+    may_be_of_api = finding.peer == inputs.state.node.id and inputs.state.is_api_down
+    return not may_be_of_api and any(peer == finding.peer for peer, _, _ in _certificates(inputs))
 
 
 CERTIFICATE_EXPIRING: Final = HealthCheck(

@@ -42,98 +42,104 @@ def unheard_main_loops(state: ClusterState, now: float) -> list[str]:
     return [member.server.id for member in _healthy(state) if now - member.main_loop_heard_at >= _RECENT]
 
 
-def _leads(seen: CheckInput) -> bool:
-    return seen.state.role(seen.now) is Role.LEADER
+def _leads(inputs: CheckInput) -> bool:
+    return inputs.state.role(inputs.now) is Role.LEADER
 
 
-def _has_leaders_report(seen: CheckInput) -> bool:
+def _has_leaders_report(inputs: CheckInput) -> bool:
     """Return whether the leader's sidecar sends reports, or no report from it is expected.
 
     No report is expected if the leader is unknown or is this node, if this sidecar has just started or was
     paused, or if no other sidecar has ever answered.
     """
-    state, leader = seen.state, seen.state.members.get(seen.leader.id or "")
-    if leader is None or leader is state.own or seen.now - leader.sidecar_at < state.thresholds.gone_after:
+    state, leader = inputs.state, inputs.state.members.get(inputs.leader.id or "")
+    if leader is None or leader is state.own or inputs.now - leader.sidecar_at < state.thresholds.gone_after:
         return True
-    return state.has_just_woken(seen.now) or all(
+    return state.has_just_woken(inputs.now) or all(
         member.sidecar_at == NEVER for member in state.members.values()
     )
 
 
-def _commits(seen: CheckInput) -> bool:
+def _commits(inputs: CheckInput) -> bool:
     """Return whether the node reports its commits, or need not report them because it does not lead."""
-    return has_commits(seen, Finding()) or not _leads(seen)
+    return has_commits(inputs, Finding()) or not _leads(inputs)
 
 
-def _timers(seen: CheckInput) -> bool:
+def _timers(inputs: CheckInput) -> bool:
     """Return whether a source delivers the commit times. Only the leader's sidecar needs them."""
-    node = seen.state.node
-    heard = Timer.COMMIT in node.timers or seen.now - node.telemetry_at < _RECENT
-    return heard or not _leads(seen)
+    node = inputs.state.node
+    heard = Timer.COMMIT in node.timers or inputs.now - node.telemetry_at < _RECENT
+    return heard or not _leads(inputs)
 
 
-def _terms(seen: CheckInput) -> bool:
-    status = seen.state.node.status
+def _terms(inputs: CheckInput) -> bool:
+    status = inputs.state.node.status
     return (
         status is not None
         and status.term is not None
-        and all(member.term is not None for member in _healthy(seen.state))
+        and all(member.term is not None for member in _healthy(inputs.state))
     )
 
 
-def _certificates(seen: CheckInput) -> bool:
+def _certificates(inputs: CheckInput) -> bool:
     """Return whether the sidecar can see when the certificates expire, or has no sign that TLS is in use.
 
     The sidecar can get a certificate from the node's API. If it gets none, and a Raft port closes the probes'
     connections, that port probably uses TLS with a certificate that the sidecar can't see.
     """
-    if seen.sidecar.api_certificate or (seen.sidecar.profile.has_seal and seen.status):
+    if inputs.sidecar.api_certificate or (inputs.sidecar.profile.has_seal and inputs.status):
         return True
-    others = (member for member in seen.state.members.values() if not member.probes[ProbeKind.TCP].total)
+    others = (member for member in inputs.state.members.values() if not member.probes[ProbeKind.TCP].total)
     return all(
-        seen.now - max(member.evidence.opaque_at, member.evidence.process_at) >= _RECENT for member in others
+        inputs.now - max(member.evidence.opaque_at, member.evidence.process_at) >= _RECENT
+        for member in others
     )
 
 
-def has_status(seen: CheckInput, _: Finding) -> bool:
+def has_status(inputs: CheckInput, _: Finding) -> bool:
     """Return whether the node reports its status."""
-    return seen.status is not None
+    return inputs.status is not None
 
 
-def has_commits(seen: CheckInput, _: Finding) -> bool:
+def has_commits(inputs: CheckInput, _: Finding) -> bool:
     """Return whether the node reports what it has stored and committed."""
-    return seen.status is not None and None not in {seen.status.commit_index, seen.status.last_log_index}
+    return inputs.status is not None and None not in {
+        inputs.status.commit_index,
+        inputs.status.last_log_index,
+    }
 
 
-def has_timers(seen: CheckInput, _: Finding) -> bool:
+def has_timers(inputs: CheckInput, _: Finding) -> bool:
     """Return whether a source that reports the duration of commits is up: the telemetry or the observer."""
-    return seen.now - seen.state.node.telemetry_at < _RECENT or bool(seen.state.inputs.up.get("observer"))
+    return inputs.now - inputs.state.node.telemetry_at < _RECENT or bool(
+        inputs.state.inputs.up.get("observer")
+    )
 
 
-def has_disk(seen: CheckInput, _: Finding) -> bool:
+def has_disk(inputs: CheckInput, _: Finding) -> bool:
     """Return whether the sidecar can measure the node's disk."""
-    return seen.sidecar.free_disk is not None
+    return inputs.sidecar.free_disk is not None
 
 
 MAIN_LOOPS: Final = Need(
     "main_loop",
     "whether the main loop of each member works",
     "give the sidecar a token that can read the metrics of the server, or use its telemetry",
-    lambda seen: not unheard_main_loops(seen.state, seen.now),
+    lambda inputs: not unheard_main_loops(inputs.state, inputs.now),
     without_api=f"{_PROBE_ALL}; with gRPC, use the telemetry of the node",
 )
 LOGS: Final = Need(
     "log",
     "which log entries each member has",
     "give each sidecar a token for the API of its node, and let the sidecars reach each other",
-    lambda seen: all(seen.now - member.log_at < _RECENT for member in _healthy(seen.state)),
+    lambda inputs: all(inputs.now - member.log_at < _RECENT for member in _healthy(inputs.state)),
     without_api=f"{_PROBE_ALL}; with gRPC, {_DESCRIBE}",
 )
 LEADER: Final = Need(
     "leader",
     "whether there is a leader",
     "give the sidecar a token for the API of the node",
-    lambda seen: seen.leader.exists is not None,
+    lambda inputs: inputs.leader.exists is not None,
     without_api=_DESCRIBE,
 )
 COMMITS: Final = Need(
@@ -148,7 +154,7 @@ REQUESTS: Final = Need(
     "requests",
     "whether the leader serves requests",
     "give the sidecar a token for the API of the node",
-    lambda seen: seen.state.node.requested_at > NEVER or not _leads(seen),
+    lambda inputs: inputs.state.node.requested_at > NEVER or not _leads(inputs),
     without_api="add the status endpoint of the service (node.api.kind: json)",
 )
 TERMS: Final = Need(
@@ -162,7 +168,9 @@ SNAPSHOTS: Final = Need(
     "snapshots",
     "when the node takes snapshots",
     "give the sidecar a token for the API of the node",
-    lambda seen: seen.state.node.status is not None and seen.state.node.status.snapshot_index is not None,
+    lambda inputs: (
+        inputs.state.node.status is not None and inputs.state.node.status.snapshot_index is not None
+    ),
     without_api=_DESCRIBE,
 )
 CERTIFICATES: Final = Need(
@@ -176,7 +184,7 @@ DISK: Final = Need(
     "how full the node's disk is",
     "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it. The systemd "
     "unit hides /home, /root and /tmp (docs/installation.md)",
-    lambda seen: has_disk(seen, Finding()),
+    lambda inputs: has_disk(inputs, Finding()),
 )
 LEADERS_REPORT: Final = Need(
     "leaders_report",
@@ -195,7 +203,7 @@ EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",
     "set cluster.expected_voters",
-    lambda seen: seen.state.roster.is_stated,
+    lambda inputs: inputs.state.roster.is_stated,
 )
 
 _OF_API: Final = (MAIN_LOOPS, LOGS, LEADER, COMMITS, REQUESTS, TERMS, SNAPSHOTS)

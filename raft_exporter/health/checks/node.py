@@ -40,12 +40,12 @@ That is more than ten times what hashicorp/raft and its products expect.
 """
 
 
-def _node_isolated(seen: CheckInput) -> Iterator[Finding]:
-    if seen.state.isolated and not seen.state.was_removed:
-        term, before = seen.status and seen.status.term, seen.state.node.leader_term
+def _node_isolated(inputs: CheckInput) -> Iterator[Finding]:
+    if inputs.state.isolated and not inputs.state.was_removed:
+        term, before = inputs.status and inputs.status.term, inputs.state.node.leader_term
         has_risen = term and before and term > before + 1
         risen = f"Its term has risen from {before} to {term}, so it may force an election when it returns."
-        yield Finding(detail=causes.details(seen, seen.failing) or (risen if has_risen else ""))
+        yield Finding(detail=causes.details(inputs, inputs.failing) or (risen if has_risen else ""))
 
 
 NODE_ISOLATED: Final = HealthCheck(
@@ -77,12 +77,12 @@ _NOT_FORMED: Final = Cause(
 )
 
 
-def _node_removed(seen: CheckInput) -> Iterator[Finding]:
-    opinion = seen.state.node.opinion
-    if seen.status and opinion.has_no_members:
+def _node_removed(inputs: CheckInput) -> Iterator[Finding]:
+    opinion = inputs.state.node.opinion
+    if inputs.status and opinion.has_no_members:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
         yield Finding(cause=_NOT_FORMED, detail=expects)
-    elif seen.status and seen.state.is_member is False:
+    elif inputs.status and inputs.state.is_member is False:
         yield Finding()
 
 
@@ -115,13 +115,13 @@ _ID_TWICE: Final = Cause(
 )
 
 
-def _address_changed(seen: CheckInput) -> Iterator[Finding]:
+def _address_changed(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if this node uses a different address from the one in the Raft configuration."""
-    node, own = seen.state.node, seen.state.own
+    node, own = inputs.state.node, inputs.state.own
     address = node.opinion.address or node.address
     if (
         own is None
-        or own.server.id in seen.state.identities.at_loopback
+        or own.server.id in inputs.state.identities.at_loopback
         or not differ(address, own.server.address)
     ):
         return
@@ -129,12 +129,12 @@ def _address_changed(seen: CheckInput) -> Iterator[Finding]:
     # If a leader reaches this node at the configured address, the two addresses are only different spellings,
     # and there is no problem. If this node is the leader itself, the probes of its own sidecar test the
     # configured address.
-    leads_unreachable = seen.state.role(seen.now) is Role.LEADER and (
+    leads_unreachable = inputs.state.role(inputs.now) is Role.LEADER and (
         own.evidence.unanswered or own.evidence.refusals
     )
     if node.left_address == address:
         yield Finding(cause=_ID_TWICE, detail=detail)
-    elif seen.leader.exists is False or leads_unreachable or causes.new_address(seen, own.server.id):
+    elif inputs.leader.exists is False or leads_unreachable or causes.new_address(inputs, own.server.id):
         yield Finding(detail=detail)
 
 
@@ -154,16 +154,16 @@ ADDRESS_CHANGED: Final = HealthCheck(
 )
 
 
-def _unsaved_entries(seen: CheckInput) -> int | None:
-    status = seen.status
+def _unsaved_entries(inputs: CheckInput) -> int | None:
+    status = inputs.status
     if status is None or status.last_log_index is None or status.snapshot_index is None:
         return None
     return status.last_log_index - status.snapshot_index
 
 
-def _log_growing(seen: CheckInput) -> Iterator[Finding]:
-    status, entries = seen.status, _unsaved_entries(seen) or 0
-    if status and entries > max(_UNSAVED, 2 * (seen.state.node.opinion.snapshot_threshold or 0)):
+def _log_growing(inputs: CheckInput) -> Iterator[Finding]:
+    status, entries = inputs.status, _unsaved_entries(inputs) or 0
+    if status and entries > max(_UNSAVED, 2 * (inputs.state.node.opinion.snapshot_threshold or 0)):
         detail = f"Its log has grown by {entries} entries since the last one."
         yield Finding(progress=status.snapshot_index or 0, detail=detail)
 
@@ -179,7 +179,7 @@ LOG_GROWING: Final = HealthCheck(
     condition=_log_growing,
     subject=Subject.NODE,
     needs=(SNAPSHOTS,),
-    can_tell=lambda seen, _: _unsaved_entries(seen) is not None,
+    can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None,
 )
 DISK_FULL: Final = HealthCheck(
     name="disk_full",
@@ -189,7 +189,7 @@ DISK_FULL: Final = HealthCheck(
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
     step=causes.FULL_DISK.step,
-    condition=lambda seen: [Finding()] if seen.sidecar.disk_is_full else [],
+    condition=lambda inputs: [Finding()] if inputs.sidecar.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,
     needs=(DISK,),
@@ -204,12 +204,12 @@ DISK_FULL_SOON: Final = HealthCheck(
     summary="{member} is running out of disk space.",
     solved="{member} was running out of disk space.",
     step="Free up disk space on {member}. A server stops when its disk is full.",
-    condition=lambda seen: [Finding(detail=seen.trends.disk)] if seen.trends.disk else [],
+    condition=lambda inputs: [Finding(detail=inputs.trends.disk)] if inputs.trends.disk else [],
     subject=Subject.NODE,
     needs=(DISK,),
     can_tell=has_disk,
     warm_up=900.0,
-    is_warm=lambda seen: seen.trends.can_judge_disk or seen.sidecar.free_disk is None,
+    is_warm=lambda inputs: inputs.trends.can_judge_disk or inputs.sidecar.free_disk is None,
 )
 
 
@@ -222,7 +222,7 @@ SEAL_FAILING: Final = HealthCheck(
     solved="{member} could not use its auto-unseal backend.",
     step=f"{causes.SEE_LOG} Look for errors of the KMS, HSM or transit server. Do not restart any server "
     "until that is fixed: it would stay down.",
-    condition=lambda seen: [Finding()] if seen.state.recent_opinion(seen.now).seal_fails else [],
+    condition=lambda inputs: [Finding()] if inputs.state.recent_opinion(inputs.now).seal_fails else [],
     subject=Subject.NODE,
     show_pending=True,
     can_tell=has_status,
@@ -231,8 +231,8 @@ SEAL_FAILING: Final = HealthCheck(
 )
 
 
-def _down_sources(seen: CheckInput) -> list[str]:
-    return [source for source, up in seen.state.inputs.up.items() if up is False]
+def _down_sources(inputs: CheckInput) -> list[str]:
+    return [source for source, up in inputs.state.inputs.up.items() if up is False]
 
 
 _SOURCES: Final = {"node": "the server's API", "observer": "the observer", "telemetry": "the telemetry"}
@@ -271,20 +271,20 @@ _OWN_CERTIFICATE: Final = Cause(
 )
 
 
-def _source_down(seen: CheckInput) -> Iterator[Finding]:
+def _source_down(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the sidecar gets no data from a source, although its server is not down."""
-    own, down = seen.state.own, _down_sources(seen)
-    is_down = seen.sidecar.introduction.is_down if own is None else own.detected.state in DOWN
-    if is_down or seen.state.was_removed:
+    own, down = inputs.state.own, _down_sources(inputs)
+    is_down = inputs.sidecar.introduction.is_down if own is None else own.detected.state in DOWN
+    if is_down or inputs.state.was_removed:
         # A server that is down or removed has an alert of its own.
         return
-    if expired := seen.sidecar.expired_api_file:
-        yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(seen.sidecar.unix_time))
-    elif cause := _BAD_CERTIFICATES.get(seen.sidecar.api_sign):
+    if expired := inputs.sidecar.expired_api_file:
+        yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(inputs.sidecar.unix_time))
+    elif cause := _BAD_CERTIFICATES.get(inputs.sidecar.api_sign):
         yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
     elif down:
-        cause = _API_FAILURES.get(seen.sidecar.node_failure)
-        why = f" ({seen.sidecar.node_error})" if seen.sidecar.node_error else ""
+        cause = _API_FAILURES.get(inputs.sidecar.node_failure)
+        why = f" ({inputs.sidecar.node_error})" if inputs.sidecar.node_error else ""
         detail = f"The source is {listed([_SOURCES.get(source, source) for source in down])}{why}."
         yield Finding(cause=cause, detail="" if cause and cause.summary else detail)
 
@@ -306,31 +306,33 @@ SOURCE_DOWN: Final = HealthCheck(
 )
 
 
-def _token_file(seen: CheckInput) -> str:
-    return f" The file is {seen.sidecar.token_file}." if seen.sidecar.token_file else ""
+def _token_file(inputs: CheckInput) -> str:
+    return f" The file is {inputs.sidecar.token_file}." if inputs.sidecar.token_file else ""
 
 
-def _may_lack_tokens(seen: CheckInput) -> bool:
+def _may_lack_tokens(inputs: CheckInput) -> bool:
     """Return whether this server may reject a valid token, because it does not have the cluster's data.
 
     Tokens are a part of that data. So a new token does not help a server that is behind, or that is in
     another cluster. Those faults have alerts of their own.
     """
-    own, log = seen.state.node.id or "", seen.trends.log
-    if seen.state.identities.is_outsider or seen.sidecar.introduction.is_down:
+    own, log = inputs.state.node.id or "", inputs.trends.log
+    if inputs.state.identities.is_outsider or inputs.sidecar.introduction.is_down:
         return True
     if log.is_catching_up(own) or (log.behind.get(own) or 0.0) > CAUGHT_UP:
         return True
     # After a reboot of its host, only the other sidecars know that the server has been away.
-    reported = (voter for received in seen.known.credible.values() for voter in received.assessment.voters)
+    reported = (
+        voter for received in inputs.voter_input.credible.values() for voter in received.assessment.voters
+    )
     return any(voter.peer == own and voter.absence == Absence.CATCHING_UP for voter in reported)
 
 
-def _token_refused(seen: CheckInput) -> Iterator[Finding]:
-    if seen.sidecar.refused_token and not _may_lack_tokens(seen):
-        cluster = "" if seen.state.knows_members else seen.state.node.opinion.cluster_id
+def _token_refused(inputs: CheckInput) -> Iterator[Finding]:
+    if inputs.sidecar.refused_token and not _may_lack_tokens(inputs):
+        cluster = "" if inputs.state.knows_members else inputs.state.node.opinion.cluster_id
         other = f" If it works on other servers, this one may be in a separate cluster: {cluster}."
-        yield Finding(detail=f"{seen.sidecar.refused_token}{_token_file(seen)}{other if cluster else ''}")
+        yield Finding(detail=f"{inputs.sidecar.refused_token}{_token_file(inputs)}{other if cluster else ''}")
 
 
 TOKEN_REFUSED: Final = HealthCheck(
@@ -350,10 +352,10 @@ TOKEN_REFUSED: Final = HealthCheck(
 )
 
 
-def _token_expiring(seen: CheckInput) -> Iterator[Finding]:
-    left = seen.sidecar.token_ends_in
+def _token_expiring(inputs: CheckInput) -> Iterator[Finding]:
+    left = inputs.sidecar.token_ends_in
     if left is not None:
-        yield Finding(detail=f"Its token {expiry(left)}, and can't be renewed.{_token_file(seen)}")
+        yield Finding(detail=f"Its token {expiry(left)}, and can't be renewed.{_token_file(inputs)}")
 
 
 TOKEN_EXPIRING: Final = HealthCheck(
@@ -370,9 +372,9 @@ TOKEN_EXPIRING: Final = HealthCheck(
 )
 
 
-def _sidecar_certificate(seen: CheckInput) -> Iterator[Finding]:
-    now = seen.sidecar.unix_time
-    if due := [file for file in seen.sidecar.certificate_files if file.is_due(now)]:
+def _sidecar_certificate(inputs: CheckInput) -> Iterator[Finding]:
+    now = inputs.sidecar.unix_time
+    if due := [file for file in inputs.sidecar.certificate_files if file.is_due(now)]:
         yield Finding(detail=min(due, key=lambda file: file.certificate.unix_end).when(now))
 
 
@@ -397,9 +399,9 @@ _SIDECAR_SILENT: Final = Cause(
 )
 
 
-def _is_unexplained(seen: CheckInput, peer: str) -> bool:
+def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
     """Return whether the probes leave a member's state unknown, and no other check reports the reason."""
-    member = seen.state.members[peer]
+    member = inputs.state.members[peer]
     return (
         member.detected.state is State.UNKNOWN
         and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
@@ -407,16 +409,16 @@ def _is_unexplained(seen: CheckInput, peer: str) -> bool:
         and not member.removed
         # ``peer_unreachable`` reports the faults in the next three lines.
         and member.probe_sign is not Sign.UNRESOLVED
-        and peer not in seen.state.identities.at_loopback
-        and not (peer in seen.voters and seen.voters[peer].absence is Absence.NOT_FOLLOWING)
+        and peer not in inputs.state.identities.at_loopback
+        and not (peer in inputs.voters and inputs.voters[peer].absence is Absence.NOT_FOLLOWING)
         # If the member's API is down, the member's own sidecar reports that as ``source_down``.
-        and not _reports_api_down(seen, peer)
+        and not _reports_api_down(inputs, peer)
     )
 
 
-def _reports_api_down(seen: CheckInput, peer: str) -> bool:
+def _reports_api_down(inputs: CheckInput, peer: str) -> bool:
     """Return whether the member's own sidecar has a ticket about its API, or is confirming one."""
-    received = seen.state.reports.own_report(peer, seen.state.thresholds, seen.now)
+    received = inputs.state.reports.own_report(peer, inputs.state.thresholds, inputs.now)
     return (
         received is not None
         and received.report.api_down
@@ -424,28 +426,30 @@ def _reports_api_down(seen: CheckInput, peer: str) -> bool:
     )
 
 
-def _state_unknown(seen: CheckInput) -> Iterator[Finding]:
-    if _down_sources(seen) or seen.state.was_removed or seen.state.node.opinion.has_no_members:
+def _state_unknown(inputs: CheckInput) -> Iterator[Finding]:
+    if _down_sources(inputs) or inputs.state.was_removed or inputs.state.node.opinion.has_no_members:
         return  # another check reports why the members are not visible
-    if not seen.state.knows_members:
+    if not inputs.state.knows_members:
         yield Finding(detail="It does not know the members of the cluster.")
         return
-    unknown = {peer: member for peer, member in seen.failing.items() if _is_unexplained(seen, peer)}
+    unknown = {peer: member for peer, member in inputs.failing.items() if _is_unexplained(inputs, peer)}
     if unknown and all(member.has_silent_sidecar for member in unknown.values()):
-        yield Finding(cause=_SIDECAR_SILENT, detail=f"It is the one on {seen.state.names_of(unknown)}.")
+        yield Finding(cause=_SIDECAR_SILENT, detail=f"It is the one on {inputs.state.names_of(unknown)}.")
     elif unknown:
         others = [
-            f"{seen.name(peer)} answers as {member.other_id}"
+            f"{inputs.name(peer)} answers as {member.other_id}"
             for peer, member in unknown.items()
             if member.other_id
         ]
         why = f": {', '.join(others)}" if others else ""
         signs = (
-            f" {seen.about(peer).text(cause.summary)}"
+            f" {inputs.about(peer).text(cause.summary)}"
             for peer in unknown
-            if (cause := causes.observed(seen, peer))
+            if (cause := causes.observed(inputs, peer))
         )
-        yield Finding(detail=f"The state of {seen.state.names_of(unknown)} is unknown{why}.{next(signs, '')}")
+        yield Finding(
+            detail=f"The state of {inputs.state.names_of(unknown)} is unknown{why}.{next(signs, '')}"
+        )
 
 
 STATE_UNKNOWN: Final = HealthCheck(
@@ -468,18 +472,18 @@ STATE_UNKNOWN: Final = HealthCheck(
 )
 
 
-def _other_clocks(seen: CheckInput) -> list[float]:
+def _other_clocks(inputs: CheckInput) -> list[float]:
     """Return by how many seconds each other sidecar's clock is ahead. Only credible reports count."""
-    reporting = seen.state.reports.credible(seen.state.thresholds, seen.now)
-    return [ahead for peer, ahead in seen.sidecar.clocks.items() if peer in reporting]
+    reporting = inputs.state.reports.credible(inputs.state.thresholds, inputs.now)
+    return [ahead for peer, ahead in inputs.sidecar.clocks.items() if peer in reporting]
 
 
-def _clock_differs(seen: CheckInput) -> Iterator[Finding]:
+def _clock_differs(inputs: CheckInput) -> Iterator[Finding]:
     """Yield this node if its clock differs from the clocks of most other hosts.
 
     With only two hosts, both sidecars report the problem.
     """
-    others = _other_clocks(seen)
+    others = _other_clocks(inputs)
     differing = [ahead for ahead in others if abs(ahead) >= CLOCK_DIFFERENCE]
     if 2 * len(differing) > len(others):
         ahead = min(differing, key=abs)
@@ -498,7 +502,7 @@ CLOCK_DIFFERS: Final = HealthCheck(
     "certificates expire at the wrong time there.",
     condition=_clock_differs,
     subject=Subject.NODE,
-    can_tell=lambda seen, _: bool(_other_clocks(seen)),
+    can_tell=lambda inputs, _: bool(_other_clocks(inputs)),
 )
 OBSERVATIONS_DROPPED: Final = HealthCheck(
     name="observations_dropped",
@@ -508,7 +512,7 @@ OBSERVATIONS_DROPPED: Final = HealthCheck(
     summary="The observer on {member} is dropping observations.",
     solved="The observer on {member} dropped observations.",
     step="Give the sidecar on {member} more CPU time.",
-    condition=lambda seen: [Finding()] if seen.trends.dropped else [],
+    condition=lambda inputs: [Finding()] if inputs.trends.dropped else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
 )
@@ -521,7 +525,7 @@ RELOAD_FAILED: Final = HealthCheck(
     solved="The sidecar on {member} had failed to reload its configuration.",
     step="Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings "
     "apply.",
-    condition=lambda seen: [Finding()] if seen.sidecar.reload_failed else [],
+    condition=lambda inputs: [Finding()] if inputs.sidecar.reload_failed else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
 )
@@ -533,7 +537,7 @@ STORE_FAILING: Final = HealthCheck(
     summary="The sidecar on {member} can't use its database.",
     solved="The sidecar on {member} could not use its database.",
     step="On {member}, check the free disk space, and the permissions of the database file.",
-    condition=lambda seen: [Finding()] if seen.trends.store_errors else [],
+    condition=lambda inputs: [Finding()] if inputs.trends.store_errors else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
 )
@@ -545,9 +549,9 @@ TEST_ALERT: Final = HealthCheck(
     summary="This is a test. Nothing is wrong.",
     solved="This was a test. Nothing was wrong.",
     step="No action is needed. Someone ran raft-exporter test-alert on {member}.",
-    condition=lambda seen: [Finding()] if seen.sidecar.test_alert else [],
+    condition=lambda inputs: [Finding()] if inputs.sidecar.test_alert else [],
     subject=Subject.NODE,
     ends_with_sidecar=True,
-    states_effect=True,
+    omits_writes_sentence=True,
     is_held=False,
 )

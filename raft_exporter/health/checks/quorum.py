@@ -53,11 +53,11 @@ _NO_CRASH: Final = frozenset(
 """The causes that ``CRASHES`` never replaces, because the step for a crash does not repair them."""
 
 
-def _missing(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
+def _missing(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
     """Return a sentence for each cause of missing voters."""
-    known = (seen.about(*peers).text(cause.summary) for cause, peers in found.items() if cause)
-    others = (f"{seen.name(peer)} {seen.voters[peer].why}." for peer in found.get(None, ()))
-    return " ".join([*known, *others])
+    explained = (inputs.about(*peers).text(cause.summary) for cause, peers in found.items() if cause)
+    others = (f"{inputs.name(peer)} {inputs.voters[peer].why}." for peer in found.get(None, ()))
+    return " ".join([*explained, *others])
 
 
 def _common(found: Collection[Cause | None]) -> Cause | None:
@@ -128,36 +128,36 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 """The variant of each cause for ``quorum_at_risk``. Its step warns against restarting the other voters."""
 
 
-def _quorum_lost(seen: CheckInput) -> Iterator[Finding]:
+def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if too few voters remain for a majority.
 
     The finding gets more time if there would be a majority with the voters that are only catching up.
     """
-    quorum = seen.quorum
-    if quorum is not None and quorum.lost and not _commits(seen) and not _may_be_twin(seen):
-        voters = {peer: voter for peer, voter in seen.voters.items() if seen.state.members[peer].is_voter}
+    quorum = inputs.quorum
+    if quorum is not None and quorum.lost and not _commits(inputs) and not _may_be_twin(inputs):
+        voters = {peer: voter for peer, voter in inputs.voters.items() if inputs.state.members[peer].is_voter}
         lost = {peer: voter for peer, voter in voters.items() if voter.standing is Standing.LOST}
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in lost.values())
-        found = causes.why_lost(seen, lost)
+        found = causes.why_lost(inputs, lost)
         yield Finding(
-            missing=_missing(seen, found),
-            hold=_time_to_catch_up(seen) if quorum.voters - failed >= quorum.quorum else 0.0,
+            missing=_missing(inputs, found),
+            extra_wait=_time_to_catch_up(inputs) if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
-            detail=causes.details(seen, lost),
+            detail=causes.details(inputs, lost),
             members=tuple(lost),
-            mixed_step=_step_for_each(seen, found),
+            mixed_step=_step_for_each(inputs, found),
         )
 
 
-def _step_for_each(seen: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
+def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
     """Return one step that has a short instruction for each cause of the lost voters.
 
     The text is empty if they all have the same cause, or if a cause has no short instruction.
     """
     if len(found) < 2 or not found.keys() <= _SHORT_STEPS.keys():
         return ""
-    steps = (seen.about(*found[cause]).step(step) for cause, step in _SHORT_STEPS.items() if cause in found)
-    return " ".join((*steps, seen.about(*chain(*found.values())).text(LAST_RESORT)))
+    steps = (inputs.about(*found[cause]).step(step) for cause, step in _SHORT_STEPS.items() if cause in found)
+    return " ".join((*steps, inputs.about(*chain(*found.values())).text(LAST_RESORT)))
 
 
 def enough_of(lost: int, needed: int) -> str:
@@ -169,29 +169,33 @@ def enough_of(lost: int, needed: int) -> str:
     return "It is enough if one returns." if needed == 1 else f"It is enough if {needed} voters return."
 
 
-def _time_to_catch_up(seen: CheckInput) -> float:
+def _time_to_catch_up(inputs: CheckInput) -> float:
     """Return the seconds that ``quorum_lost`` waits for voters that are back, but still catching up.
 
     With a leader, that is the time to send a snapshot. Without one, it is the time for an election.
     """
-    has_restarted = seen.absent.get(seen.leader.id or "") is Absence.CATCHING_UP
-    return seen.state.thresholds.no_leader_after if seen.leader.exists is False or has_restarted else _RESTORE
+    has_restarted = inputs.absent.get(inputs.leader.id or "") is Absence.CATCHING_UP
+    return (
+        inputs.state.thresholds.no_leader_after
+        if inputs.leader.exists is False or has_restarted
+        else _RESTORE
+    )
 
 
-def _commits(seen: CheckInput) -> bool:
+def _commits(inputs: CheckInput) -> bool:
     """Return whether an entry was just committed. Then a majority works, even if it answers probes late."""
-    return seen.now - seen.state.node.committed_at < seen.state.thresholds.unit
+    return inputs.now - inputs.state.node.committed_at < inputs.state.thresholds.unit
 
 
-def _may_be_twin(seen: CheckInput) -> bool:
+def _may_be_twin(inputs: CheckInput) -> bool:
     """Return whether another server may have taken this node's place, in a cluster that still has a leader.
 
     The Raft configuration has a different address for this node's id, so the leader sends the entries there.
     A copy of this node may store them, and the quorum is then not lost.
     """
-    node, own = seen.state.node, seen.state.own
+    node, own = inputs.state.node, inputs.state.own
     is_elsewhere = own is not None and differ(node.opinion.address or node.address, own.server.address)
-    return is_elsewhere and seen.known.reported_leader is not None
+    return is_elsewhere and inputs.voter_input.reported_leader is not None
 
 
 QUORUM_LOST: Final = HealthCheck(
@@ -229,15 +233,15 @@ _RECOVERED: Final = Cause(
 )
 
 
-def _two_clusters(seen: CheckInput) -> Iterator[Finding]:
-    state, own = seen.state, seen.state.node.id or ""
+def _two_clusters(inputs: CheckInput) -> Iterator[Finding]:
+    state, own = inputs.state, inputs.state.node.id or ""
     others = {
         own if state.identities.is_outsider else peer: _RECOVERED if stranger.by_recovery else None
         for peer, stranger in state.identities.strangers.items()
         if stranger.in_other_cluster and peer in state.members
     }
     yield from (Finding(peer=peer, cause=cause) for peer, cause in others.items())
-    if seen.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
+    if inputs.leader.id == own and (names := ", ".join(state.node.opinion.bootstrapped)):
         yield Finding(peer=own, cause=_BOOTSTRAPPED, detail=f"The other one was started by {names}.")
 
 
@@ -255,7 +259,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     one_sidecar=True,
     causes=(_BOOTSTRAPPED, _RECOVERED),
     warm_up=20.0,
-    states_effect=True,
+    omits_writes_sentence=True,
     # This page must outlast the RaftQuorumAtRisk that it inhibits. That alert ends only when the server votes
     # again.
     held_longer=45,
@@ -280,13 +284,13 @@ UNNAMED_LINK: Final = Cause(
 """The cause for a broken link that other sidecars report, if this sidecar does not know its two ends."""
 
 
-def remaining_voters(seen: CheckInput) -> set[str]:
+def remaining_voters(inputs: CheckInput) -> set[str]:
     """Return the voters that are not missing, and that have no override other than ``online``."""
-    planned = {peer for peer, override in seen.state.overrides.items() if override.state != State.ONLINE}
-    return seen.voters.keys() - seen.absent - planned
+    planned = {peer for peer, override in inputs.state.overrides.items() if override.state != State.ONLINE}
+    return inputs.voters.keys() - inputs.absent - planned
 
 
-def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
+def _quorum_at_risk(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if one more failure would stop writes, although the cluster is meant to tolerate one.
 
     There are three cases: voters are missing; voters have left, so that fewer than three remain; or broken
@@ -294,39 +298,39 @@ def _quorum_at_risk(seen: CheckInput) -> Iterator[Finding]:
 
     A voter with an override uses up failure tolerance, but does not raise the problem by itself.
     """
-    state, quorum = seen.state, seen.quorum
+    state, quorum = inputs.state, inputs.quorum
     if quorum is None or quorum.lost:
         return
-    missing = {peer: absence for peer, absence in seen.absent.items() if peer not in state.overrides}
-    remaining = remaining_voters(seen)
+    missing = {peer: absence for peer, absence in inputs.absent.items() if peer not in state.overrides}
+    remaining = remaining_voters(inputs)
     vacant = [seat for peer, seat in state.roster.vacancies.items() if peer not in state.overrides]
-    if missing and len(remaining) <= quorum.quorum and len(seen.voters) >= FAULT_TOLERANT:
-        yield _missing_voters(seen, missing, beyond_tolerance=quorum.quorum - len(remaining))
+    if missing and len(remaining) <= quorum.quorum and len(inputs.voters) >= FAULT_TOLERANT:
+        yield _missing_voters(inputs, missing, beyond_tolerance=quorum.quorum - len(remaining))
     elif vacant and quorum.voters < FAULT_TOLERANT <= state.roster.size:
-        yield _departed(seen, vacant)
+        yield _departed(inputs, vacant)
     else:
-        yield from _separated_voters(seen, remaining, quorum.quorum)
+        yield from _separated_voters(inputs, remaining, quorum.quorum)
 
 
-def _departed(seen: CheckInput, vacant: Sequence[Seat]) -> Finding:
+def _departed(inputs: CheckInput, vacant: Sequence[Seat]) -> Finding:
     """Return the finding for voters that have left the cluster, and whose seats are still ``vacant``.
 
     A server that has joined again fills its seat only when it votes. Before that, it gets time to catch up.
     """
     peers = tuple(seat.id for seat in vacant)
-    are_members = all(peer in seen.state.members for peer in peers)
-    behind = _common({causes.why_behind(seen, peer) for peer in peers}) if are_members else None
+    are_members = all(peer in inputs.state.members for peer in peers)
+    behind = _common({causes.why_behind(inputs, peer) for peer in peers}) if are_members else None
     what = "{member} {is} not voting." if are_members else "{member} left the cluster."
     return Finding(
-        missing=seen.about(*peers).text(behind.summary if behind else what),
-        hold=CATCH_UP_TIME if behind else _PROMOTION,
+        missing=inputs.about(*peers).text(behind.summary if behind else what),
+        extra_wait=CATCH_UP_TIME if behind else _PROMOTION,
         cause=_AT_RISK.get(behind, DEPARTED),
         members=peers,
         abandoned=any(seat.abandoned for seat in vacant),
     )
 
 
-def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
+def _missing_voters(inputs: CheckInput, missing: Mapping[str, Absence], beyond_tolerance: int) -> Finding:
     """Return the finding for ``missing`` voters that leave the cluster without failure tolerance.
 
     ``beyond_tolerance`` is how many voters are missing beyond the point where the tolerance reaches 0.
@@ -341,67 +345,67 @@ def _missing_voters(seen: CheckInput, missing: Mapping[str, Absence], beyond_tol
         # election, or writes fail, and then the outage pages.
         missing = {peer: absence for peer, absence in missing.items() if peer not in late}
         beyond_tolerance -= len(late)
-    thresholds, by_cause = seen.state.thresholds, causes.why_lost(seen, missing)
-    waits = sorted((_time_to_return(seen, *each) for each in missing.items()), reverse=True)
+    thresholds, by_cause = inputs.state.thresholds, causes.why_lost(inputs, missing)
+    waits = sorted((_time_to_return(inputs, *each) for each in missing.items()), reverse=True)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
-        missing=_missing(seen, by_cause),
-        since=seen.now - thresholds.join_grace if repeats else None,
-        abandoned=any(seen.state.members[peer].abandoned for peer in missing),
-        hold=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
+        missing=_missing(inputs, by_cause),
+        since=inputs.now - thresholds.join_grace if repeats else None,
+        abandoned=any(inputs.state.members[peer].abandoned for peer in missing),
+        extra_wait=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         is_recovering=set(missing.values()) == {Absence.RECOVERING},
         cause=_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
-        detail=causes.details(seen, missing),
+        detail=causes.details(inputs, missing),
     )
 
 
-def _time_to_return(seen: CheckInput, peer: str, absence: Absence) -> float:
+def _time_to_return(inputs: CheckInput, peer: str, absence: Absence) -> float:
     """Return the seconds that a missing voter gets to return, in addition to the check's ``raise_after``."""
-    thresholds = seen.state.thresholds
-    if absence is Absence.CATCHING_UP or _is_next(seen, peer):
+    thresholds = inputs.state.thresholds
+    if absence is Absence.CATCHING_UP or _is_next(inputs, peer):
         return CATCH_UP_TIME
     if absence is Absence.NOT_FOLLOWING:
-        waited = seen.trends.rejoin.missed_leader_for if peer == seen.state.node.id else 0.0
+        waited = inputs.trends.rejoin.missed_leader_for if peer == inputs.state.node.id else 0.0
         return REJOIN_TIME if waited < thresholds.join_grace + REJOIN_TIME else 0.0
     return recovery_time(thresholds) if absence is Absence.RECOVERING else 0.0
 
 
-def _is_next(seen: CheckInput, peer: str) -> bool:
+def _is_next(inputs: CheckInput, peer: str) -> bool:
     """Return whether a voter has just stopped, soon after another voter returned, as in a rolling restart.
 
     The problem can still be pending from the first voter's absence. Without more time, the two short absences
     would add up to a page.
     """
-    member = seen.state.members[peer]
-    away_for = member.without_contact(seen.now)
-    if member.detected.state is not State.OFFLINE or away_for >= seen.state.thresholds.join_grace:
+    member = inputs.state.members[peer]
+    away_for = member.without_contact(inputs.now)
+    if member.detected.state is not State.OFFLINE or away_for >= inputs.state.thresholds.join_grace:
         return False
-    others = (other for other in seen.state.members.voters if other is not member)
-    return any(other.failed_since(seen.now - CATCH_UP_TIME) and not other.detected.down for other in others)
+    others = (other for other in inputs.state.members.voters if other is not member)
+    return any(other.failed_since(inputs.now - CATCH_UP_TIME) and not other.detected.down for other in others)
 
 
-def _separated_voters(seen: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
+def _separated_voters(inputs: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
     """Yield a finding about the ends of broken links, if the next election could fail because of them."""
-    broken = links.broken_links(seen.known, voters) if seen.faults.partitioned else {}
-    if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(seen):
+    broken = links.broken_links(inputs.voter_input, voters) if inputs.faults.partitioned else {}
+    if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(inputs):
         # The problem starts at the break of the link only if no voter is missing. Otherwise, the link can be
         # older than the failure that makes it matter.
-        since = seen.now - min(broken.values()) if voters == seen.voters.keys() else None
+        since = inputs.now - min(broken.values()) if voters == inputs.voters.keys() else None
         yield Finding(
-            since=since, hold=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
+            since=since, extra_wait=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
         )
 
 
-def _may_be_one_way(seen: CheckInput) -> bool:
+def _may_be_one_way(inputs: CheckInput) -> bool:
     """Return whether a broken link may still work in the other direction, which is enough for an election.
 
     The sidecar at one end may lack the report from the other end. The leader's sidecar has both reports, so
     the link counts as broken only if that sidecar finds ``quorum_at_risk`` too.
     """
-    of_leader = links.recent_reports(seen.known).get(seen.leader.id or "")
+    of_leader = links.recent_reports(inputs.voter_input).get(inputs.leader.id or "")
     if of_leader is None:
-        return seen.state.has_just_woken(seen.now)
+        return inputs.state.has_just_woken(inputs.now)
     return (QUORUM_AT_RISK.name, "") not in (*of_leader.report.checks, *of_leader.assessment.confirming)
 
 
@@ -422,5 +426,5 @@ QUORUM_AT_RISK: Final = HealthCheck(
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
     caused_by_restart=True,
     about_voters=True,
-    is_outage=True,
+    ends_start_wait=True,
 )

@@ -37,65 +37,67 @@ Such a cluster can still tolerate a failure, so the ticket waits longer than usu
 """
 
 
-def too_small(seen: CheckInput) -> Iterator[Finding]:
+def too_small(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the cluster has fewer voters than it should.
 
     If the vacant seats explain the whole difference, the finding names their members. Overrides of those
     members can then mute it.
     """
-    roster, voters = seen.state.roster, len(seen.state.members.voters)
+    roster, voters = inputs.state.roster, len(inputs.state.members.voters)
     vacant = tuple(roster.vacancies) if voters + len(roster.vacancies) >= roster.size else ()
-    return (finding._replace(members=vacant) for finding in _too_small(seen))
+    return (finding._replace(members=vacant) for finding in _too_small(inputs))
 
 
-def _too_small(seen: CheckInput) -> Iterator[Finding]:
+def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the finding of :func:`too_small`, without its members.
 
     There are three cases: ``cluster.expected_voters`` is set; a server waits for its promotion to voter; or
     the cluster is smaller than its roster suggests.
     """
-    state, configured = seen.state, seen.state.roster.configured
+    state, configured = inputs.state, inputs.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
     # These members do not count as waiting for a promotion: they are still joining, are leaving, or have an
     # alert of their own.
-    arriving = {*seen.failing, *seen.trends.log.returning, *state.overrides}
+    arriving = {*inputs.failing, *inputs.trends.log.returning, *state.overrides}
     waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
     if configured is not None:
         if 0 < voters < configured:
-            yield _after_promotion(seen, waiting, _count(seen, f" instead of {configured}", non_voters))
+            yield _after_promotion(inputs, waiting, _count(inputs, f" instead of {configured}", non_voters))
     elif waiting:
-        yield _after_promotion(seen, waiting, seen.about(*waiting).text("{member} {is} still waiting."))
-    elif state.is_member and seen.leader.exists and arriving.isdisjoint(non_voters):
+        yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
+    elif state.is_member and inputs.leader.exists and arriving.isdisjoint(non_voters):
         # A sidecar that started after the removal of a failed voter knows only its vacant seat. If another
         # sidecar reports that voter as offline, that problem already explains the missing voter.
         failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
-        if any(_is_reported_offline(seen, peer) for peer in failed):
+        if any(_is_reported_offline(inputs, peer) for peer in failed):
             return
         wait = _SHRINKING if voters >= FAULT_TOLERANT and not failed else None
         if reason := _why_more(voters, state.roster):
-            yield Finding(raise_after=wait, cause=_SHRUNK, detail=_count(seen, f", but {reason}", non_voters))
+            yield Finding(
+                raise_after=wait, cause=_SHRUNK, detail=_count(inputs, f", but {reason}", non_voters)
+            )
 
 
-def _is_reported_offline(seen: CheckInput, peer: str) -> bool:
-    reports = seen.known.reports_within(seen.state.thresholds.gone_after).values()
+def _is_reported_offline(inputs: CheckInput, peer: str) -> bool:
+    reports = inputs.voter_input.reports_within(inputs.state.thresholds.gone_after).values()
     return any(("peer_offline", peer) in received.report.checks for received in reports)
 
 
-def _after_promotion(seen: CheckInput, waiting: Sequence[str], detail: str) -> Finding:
+def _after_promotion(inputs: CheckInput, waiting: Sequence[str], detail: str) -> Finding:
     """Return a finding that stays pending until autopilot has had time to promote the waiting servers."""
-    is_new = any(seen.now - seen.state.members[peer].returned_at < _PROMOTION for peer in waiting)
-    return Finding(cause=_NOT_PROMOTED if waiting else None, hold=inf if is_new else 0.0, detail=detail)
+    is_new = any(inputs.now - inputs.state.members[peer].returned_at < _PROMOTION for peer in waiting)
+    return Finding(cause=_NOT_PROMOTED if waiting else None, extra_wait=inf if is_new else 0.0, detail=detail)
 
 
-def _count(seen: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
+def _count(inputs: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
     """Return sentences with the number of voters, the non-voters, and the failed voters that were removed."""
-    voters = len(seen.state.members.voters)
+    voters = len(inputs.state.members.voters)
     count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
-    vacancies = seen.state.roster.vacancies
+    vacancies = inputs.state.roster.vacancies
     failed = [peer for peer, seat in vacancies.items() if seat.failed and peer not in non_voters]
     lists = {"Not a voter": non_voters, "Removed after a failure": failed}
-    names = "".join(f" {label}: {seen.state.names_of(peers)}." for label, peers in lists.items() if peers)
+    names = "".join(f" {label}: {inputs.state.names_of(peers)}." for label, peers in lists.items() if peers)
     return f"{count}{expectation}.{names}"
 
 

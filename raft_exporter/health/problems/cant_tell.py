@@ -54,7 +54,12 @@ class CantTell:
         return self._checks | dict.fromkeys(self.errors, WhyCantTell.INTERNAL_ERROR)
 
     def update(
-        self, seen: CheckInput, waiting: Mapping[Key, float], silent: Iterable[Problem], *, has_started: bool
+        self,
+        inputs: CheckInput,
+        waiting: Mapping[Key, float],
+        silent: Iterable[Problem],
+        *,
+        has_started: bool,
     ) -> None:
         """Find the checks and the members about which the sidecar can't tell at present.
 
@@ -63,17 +68,17 @@ class CantTell:
         resolve. ``has_started`` is whether the cluster has had time to start.
         """
         self.missing_sources = {
-            need: checks for need, checks in _NEEDED_BY.items() if has_started and not need.is_met(seen)
+            need: checks for need, checks in _NEEDED_BY.items() if has_started and not need.is_met(inputs)
         }
         self._checks = {
             check.name: WhyCantTell.NO_SOURCE for checks in self.missing_sources.values() for check in checks
         }
-        self._checks |= dict.fromkeys(self._warming_up(seen, waiting, has_started), WhyCantTell.WARMING_UP)
-        self.members = self._unobserved.update(seen)
+        self._checks |= dict.fromkeys(self._warming_up(inputs, waiting, has_started), WhyCantTell.WARMING_UP)
+        self.members = self._unobserved.update(inputs)
         for problem in silent:
-            if _has_lost_source(problem, seen):
+            if _has_lost_source(problem, inputs):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
-                if problem.check.is_stall and problem.peer == seen.state.node.id:
+                if problem.check.is_stall and problem.peer == inputs.state.node.id:
                     # The other sidecars see this node's stall only through this sidecar's source, so tell
                     # them too.
                     self.members.add(problem.peer)
@@ -81,43 +86,45 @@ class CantTell:
                 # The source is back, and shows the fault again. The problem must stay open until it fires.
                 self._checks[problem.check.name] = WhyCantTell.WARMING_UP
 
-    def _warming_up(self, seen: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
+    def _warming_up(self, inputs: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
         """Return the names of the checks that have no result yet, because the sidecar needs more time."""
-        if self._may_have_missed_fault(seen):
-            self._cold_at = dict.fromkeys(BY_NAME, seen.now)
+        if self._may_have_missed_fault(inputs):
+            self._cold_at = dict.fromkeys(BY_NAME, inputs.now)
         for check in _SLOW_CHECKS:
-            if seen.now - seen.state.started_at <= check.warm_up and not (
-                check.is_warm and check.is_warm(seen)
+            if inputs.now - inputs.state.started_at <= check.warm_up and not (
+                check.is_warm and check.is_warm(inputs)
             ):
-                self._cold_at[check.name] = seen.now
+                self._cold_at[check.name] = inputs.now
         # A condition that was true during the warm-up can be much older than this sidecar knows. So its check
         # keeps warming up until the problem fires or the condition ends.
         maybe_older = {
             name for (name, _), since in waiting.items() if since <= self._cold_at[name] or not has_started
         }
-        without_members = set() if seen.state.knows_members else _OF_QUORUM
-        return {name for name, at in self._cold_at.items() if at == seen.now} | maybe_older | without_members
+        without_members = set() if inputs.state.knows_members else _OF_QUORUM
+        return (
+            {name for name, at in self._cold_at.items() if at == inputs.now} | maybe_older | without_members
+        )
 
-    def _may_have_missed_fault(self, seen: CheckInput) -> bool:
+    def _may_have_missed_fault(self, inputs: CheckInput) -> bool:
         """Return whether a fault from before the sidecar's last start, pause or isolation may be undetected.
 
         That is possible until the sidecar has seen all members online, or the slowest detection has had its
         time.
         """
-        state, limits = seen.state, seen.state.thresholds
-        if seen.is_whole and not state.has_just_woken(seen.now):
-            self._whole_at = seen.now
+        state, limits = inputs.state, inputs.state.thresholds
+        if inputs.is_whole and not state.has_just_woken(inputs.now):
+            self._whole_at = inputs.now
         slowest_detection = limits.alone_after + 2 * limits.suspect_after
-        return self._whole_at <= state.woke_at and seen.now - state.woke_at < slowest_detection
+        return self._whole_at <= state.woke_at and inputs.now - state.woke_at < slowest_detection
 
 
-def _has_lost_source(problem: Problem, seen: CheckInput) -> bool:
+def _has_lost_source(problem: Problem, inputs: CheckInput) -> bool:
     """Return whether this sidecar lacks the source that would show the end of a problem."""
-    check, state = problem.check, seen.state
+    check, state = problem.check, inputs.state
     if check.can_tell is None:
         return False
     if check.subject is Subject.MEMBER and (
         problem.peer not in state.members or state.members[problem.peer].detected.state in _OWN_PROBLEM
     ):
         return False
-    return not check.can_tell(seen, Finding(problem.peer, cause=problem.cause))
+    return not check.can_tell(inputs, Finding(problem.peer, cause=problem.cause))

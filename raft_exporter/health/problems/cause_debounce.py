@@ -24,36 +24,38 @@ class CauseDebounce:
         self._since: dict[tuple[object, ...], float] = {}
 
     def settled(
-        self, found: Mapping[Key, Problem], before: Mapping[Key, Problem], seen: CheckInput
+        self, found: Mapping[Key, Problem], before: Mapping[Key, Problem], inputs: CheckInput
     ) -> dict[Key, Problem]:
         """Return the problems in ``found``, each with its old cause until the new one has lasted.
 
         ``found`` are the problems that fire at this update, and ``before`` those of the previous update.
         """
-        self._since = {cause: self._since.get(cause, seen.now) for cause in map(_cause, found.values())}
-        return {key: self._settled(problem, before.get(key, problem), seen) for key, problem in found.items()}
+        self._since = {cause: self._since.get(cause, inputs.now) for cause in map(_cause, found.values())}
+        return {
+            key: self._settled(problem, before.get(key, problem), inputs) for key, problem in found.items()
+        }
 
-    def _settled(self, new: Problem, old: Problem, seen: CheckInput) -> Problem:
-        if _cause(new) == _cause(old) or _is_urgent(new, old, seen):
+    def _settled(self, new: Problem, old: Problem, inputs: CheckInput) -> Problem:
+        if _cause(new) == _cause(old) or _is_urgent(new, old, inputs):
             return new
         kept = new.with_cause_of(old, latest=new)
-        if old.cause and new.cause and new.cause.is_recovery and _are_in_time(new.members, seen):
+        if old.cause and new.cause and new.cause.is_recovery and _are_in_time(new.members, inputs):
             return kept
-        lasted = seen.now - self._since[_cause(new)]
+        lasted = inputs.now - self._since[_cause(new)]
         return new if lasted >= (new.cause.settles_in if new.cause else SETTLES_IN) else kept
 
 
-def _are_in_time(peers: Iterable[str], seen: CheckInput) -> bool:
+def _are_in_time(peers: Iterable[str], inputs: CheckInput) -> bool:
     """Return whether all of these members that are returning are still within their time to catch up."""
-    log = seen.trends.log
-    return all(log.returns_for(peer, seen.now) <= CATCH_UP_TIME for peer in peers if peer in log.returning)
+    log = inputs.trends.log
+    return all(log.returns_for(peer, inputs.now) <= CATCH_UP_TIME for peer in peers if peer in log.returning)
 
 
 def _cause(problem: Problem) -> tuple[object, ...]:
     return problem.key, problem.cause, problem.missing
 
 
-def _is_urgent(new: Problem, old: Problem, seen: CheckInput) -> bool:
+def _is_urgent(new: Problem, old: Problem, inputs: CheckInput) -> bool:
     """Return whether the new cause must replace the old one at once.
 
     That is so if the old cause would give wrong advice, or is about other members.
@@ -61,4 +63,4 @@ def _is_urgent(new: Problem, old: Problem, seen: CheckInput) -> bool:
     if (new.abandoned, new.blocks_writes, new.restart) != (old.abandoned, old.blocks_writes, old.restart):
         return True
     members = set(old.members)
-    return bool(members) and (members.isdisjoint(new.members) or not members <= seen.state.members.keys())
+    return bool(members) and (members.isdisjoint(new.members) or not members <= inputs.state.members.keys())

@@ -33,7 +33,7 @@ _SHORT_OUTAGE: Final = 30.0
 
 Such a short outage may never page itself, so it must not keep delaying the page about a dead voter.
 """
-_OUTAGES: Final = {check.name for check in CHECKS if check.is_outage or check.affects_writes}
+_OUTAGES: Final = {check.name for check in CHECKS if check.ends_start_wait or check.affects_writes}
 """The checks that end the wait for the cluster's start if they fire at another sidecar.
 
 That sidecar has already waited for the start, so this sidecar need not wait again.
@@ -66,16 +66,16 @@ class Findings:
         """The problems that have fired at this sidecar, for as long as they are open in the ledger."""
         self._debounce = CauseDebounce()
 
-    def update(self, seen: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
+    def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
 
         ``open_problems`` are the open problems of the ledger, whichever sidecar has found them.
         """
-        state, self.cant_tell.errors = seen.state, {}
-        improved = self._add_true_conditions(seen)
-        self._drop_false_conditions(seen)
-        self.has_started |= seen.now - state.started_at >= _START or _has_run(state)
-        self._update_phases(seen)
+        state, self.cant_tell.errors = inputs.state, {}
+        improved = self._add_true_conditions(inputs)
+        self._drop_false_conditions(inputs)
+        self.has_started |= inputs.now - state.started_at >= _START or _has_run(state)
+        self._update_phases(inputs)
         waiting = {key: since for key, (_, since, _) in self._true.items() if key not in self.firing}
         self._found = {*self.firing, *(self._found & open_problems.keys())}
         # The open problems that this sidecar's ballot could resolve. If only one sidecar can detect a
@@ -86,97 +86,101 @@ class Findings:
             if key not in self.firing and key not in improved
             if not problem.check.needs_one_sidecar or key in self._found or state.node.id in problem.sidecars
         )
-        self.cant_tell.update(seen, waiting, silent, has_started=self.has_started)
-        self.absent = seen.absent
+        self.cant_tell.update(inputs, waiting, silent, has_started=self.has_started)
+        self.absent = inputs.absent
 
-    def _run_checks(self, seen: CheckInput) -> Iterator[tuple[Key, Finding]]:
+    def _run_checks(self, inputs: CheckInput) -> Iterator[tuple[Key, Finding]]:
         """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
 
         If the node is isolated, removed, in another cluster or not initialized, the sidecar can't judge the
         cluster. It then runs only the checks of its own node, and ``two_clusters``.
         """
-        judges_cluster = seen.state.speaks_for_cluster and not seen.is_never_initialized
+        judges_cluster = inputs.state.speaks_for_cluster and not inputs.is_never_initialized
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
             if judges_cluster or is_about_node or check is TWO_CLUSTERS:
                 try:
-                    for finding in check.condition(seen):
-                        peer = (seen.state.node.id or "") if is_about_node else finding.peer
+                    for finding in check.condition(inputs):
+                        peer = (inputs.state.node.id or "") if is_about_node else finding.peer
                         yield (check.name, peer), finding
                 except Exception as error:
                     self.cant_tell.errors[check.name] = error
 
-    def _add_true_conditions(self, seen: CheckInput) -> set[Key]:
+    def _add_true_conditions(self, inputs: CheckInput) -> set[Key]:
         """Run the checks, and record each condition that is true.
 
         Return the keys whose ``progress`` has grown. Their timers start again, and the progress is evidence
         that their earlier problem has ended.
         """
         improved = set()
-        for key, finding in self._run_checks(seen):
-            since = seen.now if finding.since is None else finding.since
+        for key, finding in self._run_checks(inputs):
+            since = inputs.now if finding.since is None else finding.since
             if key == _AT_RISK and key not in self._true:
-                since -= self._time_at_risk(seen, finding)
+                since -= self._time_at_risk(inputs, finding)
             earlier, earlier_since, _ = self._true.get(key, (finding, since, NEVER))
             if finding.progress > earlier.progress:
-                self._true[key] = finding, since, seen.now
+                self._true[key] = finding, since, inputs.now
                 improved.add(key)
             else:
-                hold = max(finding.hold, earlier.hold) if finding.is_recovering else finding.hold
-                self._true[key] = (
-                    finding._replace(progress=earlier.progress, hold=hold),
-                    min(since, earlier_since),
-                    seen.now,
+                extra_wait = (
+                    max(finding.extra_wait, earlier.extra_wait)
+                    if finding.is_recovering
+                    else finding.extra_wait
                 )
-        if (risk := self._true.get(_AT_RISK)) and _are_offline(seen.state, risk[0].members):
+                self._true[key] = (
+                    finding._replace(progress=earlier.progress, extra_wait=extra_wait),
+                    min(since, earlier_since),
+                    inputs.now,
+                )
+        if (risk := self._true.get(_AT_RISK)) and _are_offline(inputs.state, risk[0].members):
             self._last_risk = risk
         return improved
 
-    def _time_at_risk(self, seen: CheckInput, finding: Finding) -> float:
+    def _time_at_risk(self, inputs: CheckInput, finding: Finding) -> float:
         """Return the seconds that a new ``quorum_at_risk`` inherits from before a short outage.
 
         While the quorum is lost, the condition of ``quorum_at_risk`` is false. For example, n3 is dead for
         10 s, and then n2 is away for 5 s. If n3 has not answered in between, its 10 s still count.
         """
         earlier, since, true_at = self._last_risk
-        if earlier.members != finding.members or seen.now - true_at > _SHORT_OUTAGE:
+        if earlier.members != finding.members or inputs.now - true_at > _SHORT_OUTAGE:
             return 0.0
-        members = map(seen.state.members.get, finding.members)
+        members = map(inputs.state.members.get, finding.members)
         return true_at - since if all(each and each.evidence.contact_at < since for each in members) else 0.0
 
-    def _drop_false_conditions(self, seen: CheckInput) -> None:
+    def _drop_false_conditions(self, inputs: CheckInput) -> None:
         """Forget each condition that has been false for one HeartbeatTimeout."""
-        state, known = seen.state, {"", seen.state.node.id, *seen.state.members}
+        state, valid_ids = inputs.state, {"", inputs.state.node.id, *inputs.state.members}
         for key, (_, _, true_at) in list(self._true.items()):
             name, peer = key
-            false_for = seen.now - true_at
+            false_for = inputs.now - true_at
             # A pending problem ends at once when all members are online. Otherwise, the short failures of a
             # rolling restart would add up to a long one.
             is_over = (
-                BY_NAME[name].show_pending and false_for > 0 and seen.is_whole and key not in self.firing
+                BY_NAME[name].show_pending and false_for > 0 and inputs.is_whole and key not in self.firing
             )
-            if peer not in known or is_over or false_for >= state.thresholds.heartbeat_timeout:
+            if peer not in valid_ids or is_over or false_for >= state.thresholds.heartbeat_timeout:
                 del self._true[key]
 
-    def _update_phases(self, seen: CheckInput) -> None:
+    def _update_phases(self, inputs: CheckInput) -> None:
         """Sort the true conditions into ``firing`` and ``pending``, by how long each one has been true."""
         fired, self.firing, self.pending = self.firing, {}, {}
         for key in sorted(self._true, key=importance):
             (finding, since, true_at), check = self._true[key], BY_NAME[key[0]]
             wait = (
-                check.raise_after(seen.state.thresholds)
+                check.raise_after(inputs.state.thresholds)
                 if finding.raise_after is None
                 else finding.raise_after
             )
-            may_fire = true_at == seen.now and (self.has_started or check is WRITES_UNKNOWN)
-            lasted = seen.now - since
+            may_fire = true_at == inputs.now and (self.has_started or check is WRITES_UNKNOWN)
+            lasted = inputs.now - since
             # A problem that already fires goes on. A new one must be true right now, and must have outlasted
-            # its hold too.
-            if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.hold):
+            # its extra wait too.
+            if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.extra_wait):
                 self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
             elif check.show_pending:
-                self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.hold)
-        self.firing = self._debounce.settled(self.firing, fired, seen)
+                self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.extra_wait)
+        self.firing = self._debounce.settled(self.firing, fired, inputs)
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

@@ -1,7 +1,7 @@
 """Answers whether one problem inhibits another, and which problem is the main one of an incident.
 
-This module applies the table in ``covers.py`` to the sidecar's own problems. The sidecar uses the answers to
-predict what Alertmanager inhibits, and to group problems in the views.
+This module applies the table in ``inhibit_rules.py`` to the sidecar's own problems. The sidecar uses the
+answers to predict what Alertmanager inhibits, and to group problems in the views.
 """
 
 from __future__ import annotations
@@ -11,25 +11,25 @@ from typing import Final
 
 from raft_exporter.health.checks import CHECK_OF_ALERT
 from raft_exporter.health.checks.check import Key
-from raft_exporter.health.problems.covers import COVERS, Cover, Reach
+from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES, InhibitRule, Reach
 
 _BROKEN_LINK: Final = "peer_unreachable"
 """The check for a broken link. Both ends of the link have this problem, and they count as one incident."""
 
 _ROWS: Final = {
-    (CHECK_OF_ALERT[hidden], CHECK_OF_ALERT[row.alert]): row
-    for row in COVERS
-    for hidden in row.hides
-    if {row.alert, hidden} <= CHECK_OF_ALERT.keys() and not (row.source_matcher or row.target_matcher)
+    (CHECK_OF_ALERT[inhibited], CHECK_OF_ALERT[row.alert]): row
+    for row in INHIBIT_RULES
+    for inhibited in row.inhibits
+    if {row.alert, inhibited} <= CHECK_OF_ALERT.keys() and not (row.source_matcher or row.target_matcher)
 }
 """The rows of the table that the sidecar can apply, by the inhibited check and the inhibiting check."""
-COVERED: Final = frozenset(hidden for hidden, _ in _ROWS)
+INHIBITABLE: Final = frozenset(inhibited for inhibited, _ in _ROWS)
 """The names of the checks whose alert another alert can inhibit."""
-COVERING: Final = frozenset(cover for _, cover in _ROWS)
+INHIBITING: Final = frozenset(inhibiting for _, inhibiting in _ROWS)
 """The names of the checks whose alert can inhibit another alert."""
 
 
-def is_covered(problem: Key, other: Key) -> bool:
+def is_inhibited(problem: Key, other: Key) -> bool:
     """Return whether Alertmanager inhibits the alert of ``problem`` while the alert of ``other`` fires."""
     return _row(problem, other) is not None
 
@@ -48,7 +48,7 @@ def is_form(part: Key, whole: Key) -> bool:
     return is_part(part, whole) and part[1] in {"", whole[1]}
 
 
-def inhibited_by(part: Key, problems: Iterable[Key]) -> Key | None:
+def whole_of(part: Key, problems: Iterable[Key]) -> Key | None:
     """Return the first of ``problems`` of which ``part`` is a consequence or a milder form, or None.
 
     That problem notifies in place of ``part``.
@@ -63,10 +63,10 @@ def main_problem(problem: Key, problems: Sequence[Key], missing: Collection[str]
     one inhibits. ``missing`` are the ids of the voters that do not count for the failure tolerance.
     """
     same = [problem]
-    if problem[0] == _BROKEN_LINK and problem in problems and not inhibited_by(problem, problems):
-        same = [end for end in problems if end[0] == _BROKEN_LINK and not inhibited_by(end, problems)]
-    covers = (other for other in problems for each in same if _explains(other, each, missing))
-    whole = inhibited_by(problem, problems) or next(covers, None)
+    if problem[0] == _BROKEN_LINK and problem in problems and not whole_of(problem, problems):
+        same = [end for end in problems if end[0] == _BROKEN_LINK and not whole_of(end, problems)]
+    inhibiting = (other for other in problems for each in same if _explains(other, each, missing))
+    whole = whole_of(problem, problems) or next(inhibiting, None)
     return main_problem(whole, problems, missing) if whole else same[0]
 
 
@@ -75,6 +75,6 @@ def _explains(other: Key, problem: Key, missing: Collection[str]) -> bool:
     return row is not None and (row.reach is not Reach.MISSING_VOTERS or problem[1] in {"", *missing})
 
 
-def _row(problem: Key, other: Key) -> Cover | None:
+def _row(problem: Key, other: Key) -> InhibitRule | None:
     row = _ROWS.get((problem[0], other[0]))
     return row if row and (row.reach is not Reach.SAME_MEMBER or problem[1] == other[1]) else None

@@ -96,7 +96,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     muted: bool = False
     waits_for: float = 0.0
     """The seconds until the problem notifies. It waits because its members may only be restarting."""
-    is_mending: bool = False
+    is_rejoining: bool = False
     """For ``quorum_at_risk``: whether all the voters that it names are on their way back."""
     part_of: Key | None = None
     """The problem that notifies in place of this one, because this one is its consequence or milder form."""
@@ -147,4 +147,4 @@ class Problem(Struct, frozen=True, kw_only=True):
     @property
     def restart(self) -> Restart:
         """The rule for restarts while this problem fires: that of its check, unless its cause lifts it."""
-        return self.check.restart if self.cause is None or self.cause.urgent else Restart.ANY
+        return self.check.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

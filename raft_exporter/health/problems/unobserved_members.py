@@ -32,40 +32,42 @@ class UnobservedMembers:
         The entry stays until a sidecar can tell whether the voter follows, or until its log changes.
         """
 
-    def update(self, seen: CheckInput) -> set[str]:
+    def update(self, inputs: CheckInput) -> set[str]:
         """Return the ids of the members that the sidecar can't judge now."""
-        healthy = dict(seen.state.recent_opinion(seen.now).autopilot)
+        healthy = dict(inputs.state.recent_opinion(inputs.now).autopilot)
         unknown = {
             peer
-            for peer, member in seen.failing.items()
+            for peer, member in inputs.failing.items()
             if member.detected.state is State.UNKNOWN and not healthy.get(peer)
         }
-        return unknown | ((self._may_be_stalled(seen) | self._may_not_follow(seen)) - seen.failing.keys())
+        return unknown | (
+            (self._may_be_stalled(inputs) | self._may_not_follow(inputs)) - inputs.failing.keys()
+        )
 
-    def _may_be_stalled(self, seen: CheckInput) -> set[str]:
+    def _may_be_stalled(self, inputs: CheckInput) -> set[str]:
         """Return the members that stalled before this sidecar started, and so can look online to it."""
-        members = seen.state.members
+        members = inputs.state.members
         self._stalled_before_start = {
             peer
-            for peer in {*self._stalled_before_start, *_reported_stalls(seen.state)}
-            if peer in members and _is_unobserved(members[peer], seen.state.started_at)
+            for peer in {*self._stalled_before_start, *_reported_stalls(inputs.state)}
+            if peer in members and _is_unobserved(members[peer], inputs.state.started_at)
         }
         return self._stalled_before_start
 
-    def _may_not_follow(self, seen: CheckInput) -> set[str]:
+    def _may_not_follow(self, inputs: CheckInput) -> set[str]:
         """Return the voters that did not follow the leader, and about which there is no newer evidence."""
-        state, now = seen.state, seen.now
-        unknown = unknown_following(seen.known, self._not_following_at)
+        state, now = inputs.state, inputs.now
+        unknown = unknown_following(inputs.voter_input, self._not_following_at)
         unproven = {
             peer: at
             for peer, at in self._not_following_at.items()
-            if peer in unknown and peer in seen.voters and state.members[peer].log_changed_at <= at
+            if peer in unknown and peer in inputs.voters and state.members[peer].log_changed_at <= at
         }
         self._not_following_at = unproven | {
-            peer: now for peer, voter in seen.voters.items() if voter.absence is Absence.NOT_FOLLOWING
+            peer: now for peer, voter in inputs.voters.items() if voter.absence is Absence.NOT_FOLLOWING
         }
         # Without a leader, no voter can follow one, so the result is empty.
-        return set(unproven) if seen.leader.id else set()
+        return set(unproven) if inputs.leader.id else set()
 
 
 def _reported_stalls(state: ClusterState) -> Iterator[str]:

@@ -64,7 +64,9 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
         return False
     if (*problem.key, DEPARTED.name) in failing.report.causes:
         return len(received.assessment.voters) <= len(failing.assessment.voters)
-    known = {voter.peer for voter in received.assessment.voters}
-    unknown = (voter.peer for voter in failing.assessment.voters if voter.absence and voter.peer not in known)
+    its_voters = {voter.peer for voter in received.assessment.voters}
+    unknown = (
+        voter.peer for voter in failing.assessment.voters if voter.absence and voter.peer not in its_voters
+    )
     contacts = (failing.members.get(peer) for peer in unknown if problem.peer in {"", peer})
     return any(contact is not None and contact.contact_at < received.at - uptime for contact in contacts)

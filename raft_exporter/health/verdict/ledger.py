@@ -57,8 +57,8 @@ class Ledger:
     @property
     def fired(self) -> dict[Key, Problem]:
         """The problems that have fired: the agreed ones, and those that this sidecar only suspects."""
-        known = self.pending_or_suspected | self.open
-        return {key: problem for key, problem in known.items() if problem.phase is not Phase.PENDING}
+        recorded = self.pending_or_suspected | self.open
+        return {key: problem for key, problem in recorded.items() if problem.phase is not Phase.PENDING}
 
     def last_fired(self, matches: Callable[[Problem], bool], now: float) -> float:
         """Return when a problem that ``matches`` last fired. ``NEVER`` if the ledger has none."""
@@ -74,10 +74,10 @@ class Ledger:
         A report carries neither of them, so they come from the ledger's record of the problem. A problem that
         this sidecar has found itself is returned unchanged.
         """
-        known = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
-        if known is None or problem.own:
+        recorded = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
+        if recorded is None or problem.own:
             return problem
-        return replace(problem, since=known.since, members=problem.members or known.members)
+        return replace(problem, since=recorded.since, members=problem.members or recorded.members)
 
     def unverified(
         self,
@@ -95,7 +95,7 @@ class Ledger:
         firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
             problem
-            for key, problem in self._known(state, vote).items()
+            for key, problem in self._open_anywhere(state, vote).items()
             if key not in firing and not _is_obsolete(problem, state, vote, voters)
         ]
         kept = [problem for problem in silent if not _is_refuted(problem, vote)]
@@ -112,8 +112,10 @@ class Ledger:
         the sidecar can judge.
         """
         before = self.fired
-        known = (self.resolved | before).values()
-        notified = {problem.key: problem.notified_at for problem in known if problem.notified_at is not None}
+        recorded = (self.resolved | before).values()
+        notified = {
+            problem.key: problem.notified_at for problem in recorded if problem.notified_at is not None
+        }
         self.open = {
             problem.key: replace(
                 problem, notified_at=notified.get(problem.key, now if problem.notifies else None)
@@ -166,7 +168,7 @@ class Ledger:
         """Return the resolved problems for the report. Another sidecar may have missed the evidence."""
         return tuple(filter(self._is_solved, self.resolved))
 
-    def _known(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
+    def _open_anywhere(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
         """Return the open problems of this sidecar, and those that other sidecars report as unverified.
 
         There is one exception: if only one sidecar can detect a problem, and this sidecar has seen its end,

@@ -117,12 +117,12 @@ def judge(
     3. Add the ledger's unverified problems, unless the sidecar is alone.
     4. Decide whether there is a leader, and whether writes work.
     """
-    voters, now, known = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
+    voters, now, voter_input = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
     agreed = [*map(ledger.completed, vote.problems(findings.pending | findings.firing, voters))]
-    quorum, alone = quorum_of(known, voters), _is_alone(vote, agreed)
+    quorum, alone = quorum_of(voter_input, voters), _is_alone(vote, agreed)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         voters, alone = _without_unproven_losses(vote, voters), True
-        quorum = quorum_of(known, voters)
+        quorum = quorum_of(voter_input, voters)
     proven = {problem.key: problem for problem in agreed if _is_proven(problem, vote, quorum, alone=alone)}
     if not alone:
         proven |= {
@@ -162,7 +162,7 @@ def judge(
         pending=pending,
         alone=alone,
         suspected=suspected,
-        suspected_quorum=quorum_of(known, own_voters) if alone else quorum,
+        suspected_quorum=quorum_of(voter_input, own_voters) if alone else quorum,
         suspected_writes=_suspected_writes(suspected) if alone and not probes.fail else writes,
         vote=vote,
     )

@@ -239,9 +239,9 @@ class Vote:
         return min((at(self.recent[reporter]) for reporter in problem.sidecars), default=0.0)
 
     @property
-    def covering(self) -> set[Key]:
+    def inhibiting(self) -> set[Key]:
         """The alerts that any sidecar raises at present, and that can inhibit other alerts."""
-        return {key for received in self.recent.values() for key in received.assessment.covering}
+        return {key for received in self.recent.values() for key in received.assessment.inhibiting}
 
     def has_passed(self, problem: Problem) -> bool:
         """Return whether a sidecar that would detect a problem reports that the problem does not exist."""

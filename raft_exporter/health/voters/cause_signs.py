@@ -21,68 +21,70 @@ ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
 """For each pair of a member's id and a sign: the ids of the members whose sidecars observe that sign."""
 
 
-def all_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> ObservedSigns:
+def all_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -> ObservedSigns:
     """Return the signs of this sidecar, and those in the recent reports."""
     signs: dict[tuple[str, str], set[str]] = {
-        key: {known.own_id or ""} for key in own_signs(known, sidecar, trends)
+        key: {voter_input.own_id or ""} for key in own_signs(voter_input, sidecar, trends)
     }
-    for reporter, received in known.reports_within(known.thresholds.gone_after).items():
+    for reporter, received in voter_input.reports_within(voter_input.thresholds.gone_after).items():
         for key in received.assessment.signs:
             signs.setdefault(key, set()).add(reporter)
     return signs
 
 
-def own_signs(known: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iterator[tuple[str, Sign]]:
+def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iterator[tuple[str, Sign]]:
     """Yield each member with a sign that this sidecar observes."""
     of_node = (
         sidecar.api_sign,
         Sign.NOT_JOINED if sidecar.has_not_joined else None,
         trends.certificate_change,
-        Sign.NO_NEW_CONNECTIONS if _ignores_probes(known) and not _lacks_entries(known, trends) else None,
-        Sign.REQUESTS_FAIL if known.requests_fail else None,
+        Sign.NO_NEW_CONNECTIONS
+        if _ignores_probes(voter_input) and not _lacks_entries(voter_input, trends)
+        else None,
+        Sign.REQUESTS_FAIL if voter_input.requests_fail else None,
         Sign.DISK_WAS_FULL
-        if not sidecar.disk_is_full and _is_idle_since(known, trends.disk_full_at)
+        if not sidecar.disk_is_full and _is_idle_since(voter_input, trends.disk_full_at)
         else None,
     )
-    yield from ((known.own_id or "", sign) for sign in of_node if sign)
+    yield from ((voter_input.own_id or "", sign) for sign in of_node if sign)
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)
-    for peer, member in known.members.items():
+    for peer, member in voter_input.members.items():
         if member.probe_sign:
             yield peer, member.probe_sign
         elif member.certificate_end is not None and member.certificate_end <= member.answered_at:
             yield peer, Sign.EXPIRED  # an old connection has outlasted its certificate
-        if known.now - member.knew_removal_at < known.thresholds.gone_after:
+        if voter_input.now - member.knew_removal_at < voter_input.thresholds.gone_after:
             yield peer, Sign.REMOVED
-        if known.now - member.not_joined_at < known.thresholds.gone_after:
+        if voter_input.now - member.not_joined_at < voter_input.thresholds.gone_after:
             yield peer, Sign.NOT_JOINED
         if member.is_replaced:
             yield peer, Sign.REPLACED
 
 
-def _is_idle_since(known: VoterInput, at: float) -> bool:
+def _is_idle_since(voter_input: VoterInput, at: float) -> bool:
     """Return whether this node has neither stored an entry, nor been down, since the time ``at``."""
-    own = known.own
+    own = voter_input.own
     return own is not None and own.log_grew_after < at and not (own.detected.down or own.failed_since(at))
 
 
-def _ignores_probes(known: VoterInput) -> bool:
+def _ignores_probes(voter_input: VoterInput) -> bool:
     """Return whether this node still answers on its open API connection, but accepts no new connections.
 
     The evidence is a probe of its Raft port that has had no answer for ``alone_after``.
     """
-    own, limits = known.own, known.thresholds
-    if own is None or own.detected.state is not State.ONLINE or not known.node_up:
+    own, limits = voter_input.own, voter_input.thresholds
+    if own is None or own.detected.state is not State.ONLINE or not voter_input.node_up:
         return False
     evidence = own.evidence
-    has_waited = known.now - evidence.asked_at >= limits.alone_after
+    has_waited = voter_input.now - evidence.asked_at >= limits.alone_after
     return has_waited and not evidence.asks_main_loop and probe_unanswered(evidence, limits)
 
 
-def _lacks_entries(known: VoterInput, trends: Trends) -> bool:
+def _lacks_entries(voter_input: VoterInput, trends: Trends) -> bool:
     """Return whether this node is behind the leader, which shows that its existing connections fail too.
 
     A port that accepts no new connections is then only a symptom of a network fault. For example, some
     servers do one TLS handshake at a time. If the leader's large packets are lost, its handshake hangs, and
     all others wait behind it.
     """
-    return (trends.log.behind.get(known.own_id or "") or 0.0) > CAUGHT_UP
+    return (trends.log.behind.get(voter_input.own_id or "") or 0.0) > CAUGHT_UP

@@ -33,23 +33,23 @@ class Quorum(Struct, frozen=True):
     """The cluster has no majority, even if all voters that are unknown or at risk still work."""
 
 
-def quorum_of(known: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
+def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | None:
     """Return the quorum of these voters, or None if the members are unknown."""
-    if not known.knows_members:
+    if not voter_input.knows_members:
         return None
-    present = {peer: voter for peer, voter in voters.items() if not known.members[peer].removed}
+    present = {peer: voter for peer, voter in voters.items() if not voter_input.members[peer].removed}
     needed = majority(len(present)) if present else 0
     online = unknown = counting = without_log = possible = 0
     for peer, voter in present.items():
-        forced = known.overrides[peer].state if peer in known.overrides else IGNORE
-        is_online = known.members[peer].detected.state is State.ONLINE
+        forced = voter_input.overrides[peer].state if peer in voter_input.overrides else IGNORE
+        is_online = voter_input.members[peer].detected.state is State.ONLINE
         works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
         online += works if forced == IGNORE else forced == State.ONLINE
         unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
         counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
         without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
         possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not participation.leads_fewer_members(known)
+    lost = possible < needed and not participation.leads_fewer_members(voter_input)
     # Voters at risk add no tolerance, but still help to commit. So the tolerance is negative only if the
     # quorum is lost.
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)

@@ -23,64 +23,64 @@ _MISSED: Final = ("failed", "not_following")
 """The values of ``absence`` with which the leader's sidecar reports a voter that the leader misses."""
 
 
-def following(known: VoterInput) -> dict[str, bool]:
+def following(voter_input: VoterInput) -> dict[str, bool]:
     """Return, by id, whether each member follows the leader. A member is left out if no source can tell.
 
     The member's own sidecar knows best. Without its answer, the leader's view is used, but only as evidence
     that the member does not follow. An autopilot can call a server healthy that has received nothing for
     minutes.
     """
-    named = (received.report.leader for received in known.credible.values() if received.report.leader)
-    leader = known.any_leader or next(named, None)
+    named = (received.report.leader for received in voter_input.credible.values() if received.report.leader)
+    leader = voter_input.any_leader or next(named, None)
     if leader is None:
         return {}
-    found = dict.fromkeys(_missed_by(leader, known), False) | _own_claims(leader, known)
+    found = dict.fromkeys(_missed_by(leader, voter_input), False) | _own_claims(leader, voter_input)
     return {peer: follows for peer, follows in found.items() if peer != leader}
 
 
-def unknown_following(known: VoterInput, peers: Collection[str]) -> set[str]:
+def unknown_following(voter_input: VoterInput, peers: Collection[str]) -> set[str]:
     """Return the ``peers`` for which neither their sidecar nor the leader's can tell if they follow."""
     if not peers:
         return set()
-    leader = known.leader.id or ""
-    if leader == known.own_id:
+    leader = voter_input.leader.id or ""
+    if leader == voter_input.own_id:
         return set()
-    received = known.credible.get(leader)
+    received = voter_input.credible.get(leader)
     reached = (voter.peer for voter in (received.assessment.voters if received else ()) if voter.takes_part)
-    return set(peers) - {leader, *following(known), *reached}
+    return set(peers) - {leader, *following(voter_input), *reached}
 
 
-def _own_claims(leader: str, known: VoterInput) -> dict[str, bool]:
+def _own_claims(leader: str, voter_input: VoterInput) -> dict[str, bool]:
     """Return, by id, whether each member follows ``leader`` according to its own sidecar.
 
     The sidecar of an isolated node counts too. A member that names a different leader is left out.
     """
     claims = {
         peer: not received.assessment.leaderless
-        for peer, received in known.reports_within(known.thresholds.suspect_after).items()
+        for peer, received in voter_input.reports_within(voter_input.thresholds.suspect_after).items()
         if received.assessment.leaderless or received.report.leader == leader
     }
-    if known.is_leaderless or (known.node_up and known.node_leader == leader):
-        claims[known.own_id or ""] = not known.is_leaderless
+    if voter_input.is_leaderless or (voter_input.node_up and voter_input.node_leader == leader):
+        claims[voter_input.own_id or ""] = not voter_input.is_leaderless
     return claims
 
 
-def _missed_by(leader: str, known: VoterInput) -> list[str]:
+def _missed_by(leader: str, voter_input: VoterInput) -> list[str]:
     """Return the members that the leader does not reach, as its sidecar sees it."""
-    if leader == known.own_id:
+    if leader == voter_input.own_id:
         return [
             peer
-            for peer, member in known.members.items()
-            if _is_out_of_reach(known, member)
-            or _returned_with_bad_certificate(known, member)
-            or (known.autopilot.get(peer) is False and not _has_just_returned(member, known.now))
+            for peer, member in voter_input.members.items()
+            if _is_out_of_reach(voter_input, member)
+            or _returned_with_bad_certificate(voter_input, member)
+            or (voter_input.autopilot.get(peer) is False and not _has_just_returned(member, voter_input.now))
         ]
-    received = known.credible.get(leader)
+    received = voter_input.credible.get(leader)
     voters = received.assessment.voters if received and received.report.leads else ()
     return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
 
 
-def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
+def _returned_with_bad_certificate(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a member has restarted with a certificate that keeps it out of the cluster.
 
     The member's state has been unknown since it stopped, and its own sidecar rejects its certificate. If the
@@ -91,13 +91,13 @@ def _returned_with_bad_certificate(known: VoterInput, member: Member) -> bool:
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
         return False
-    signs = certificate_signs(known, peer)
-    return not signs.isdisjoint(_INVALID) or (bool(signs) and not known.autopilot.get(peer, False))
+    signs = certificate_signs(voter_input, peer)
+    return not signs.isdisjoint(_INVALID) or (bool(signs) and not voter_input.autopilot.get(peer, False))
 
 
-def certificate_signs(known: VoterInput, peer: str) -> set[str]:
+def certificate_signs(voter_input: VoterInput, peer: str) -> set[str]:
     """Return the signs of a bad certificate that another member's sidecar reports about its own node."""
-    received = known.reports_within(known.thresholds.suspect_after).get(peer)
+    received = voter_input.reports_within(voter_input.thresholds.suspect_after).get(peer)
     if received is None:
         return set()
     return {sign for about, sign in received.assessment.signs if about == peer} & {*_INVALID, *_UNTRUSTED}
@@ -107,7 +107,7 @@ def _has_just_returned(member: Member, now: float) -> bool:
     return member.detected.state is State.ONLINE and now - member.returned_at < _OPINION_AGE
 
 
-def _is_out_of_reach(known: VoterInput, member: Member) -> bool:
+def _is_out_of_reach(voter_input: VoterInput, member: Member) -> bool:
     """Return whether this node, as the leader, can't reach a member that is not offline.
 
     The member is asymmetric, or has been suspect for ``alone_after``. The second case is for a sidecar
@@ -115,6 +115,6 @@ def _is_out_of_reach(known: VoterInput, member: Member) -> bool:
     """
     is_silent = (
         member.detected.state is State.SUSPECT
-        and member.failed_for(known.now) >= known.thresholds.alone_after
+        and member.failed_for(voter_input.now) >= voter_input.thresholds.alone_after
     )
     return is_silent or member.detected.state is State.ASYMMETRIC

@@ -18,30 +18,35 @@ Ends: TypeAlias = frozenset[str]
 """The ids of the members at both ends of a link."""
 
 
-def broken_links(known: VoterInput, voters: Set[str]) -> dict[Ends, float]:
+def broken_links(voter_input: VoterInput, voters: Set[str]) -> dict[Ends, float]:
     """Return each broken link between two ``voters`` that do not lead, with the seconds since it broke.
 
     A link is broken if the sidecar at one end has failed to connect for ``gone_after``, and no recent report
     from the other end shows that the opposite direction works.
     """
-    followers, unconnected = voters - {known.any_leader}, failed_connections(known)
-    recent = {known.own_id, *recent_reports(known)}
+    followers, unconnected = voters - {voter_input.any_leader}, failed_connections(voter_input)
+    recent = {voter_input.own_id, *recent_reports(voter_input)}
     broken: dict[Ends, float] = {}
     for source in followers & unconnected.keys():
         for target, seconds in unconnected[source].items():
             works_back = target in recent and unconnected.get(target, {}).get(source, 0.0) is None
-            if seconds and seconds >= known.thresholds.gone_after and target in followers and not works_back:
+            if (
+                seconds
+                and seconds >= voter_input.thresholds.gone_after
+                and target in followers
+                and not works_back
+            ):
                 ends = frozenset((source, target))
                 broken[ends] = max(seconds, broken.get(ends, 0.0))
     return broken
 
 
-def recent_reports(known: VoterInput) -> dict[str, ReceivedReport]:
+def recent_reports(voter_input: VoterInput) -> dict[str, ReceivedReport]:
     """Return the reports that are recent enough to show that a link works.
 
     The limit is the long ``alone_after``, because a report that is late on a busy host must not cause a page.
     """
-    return known.reports_within(known.thresholds.alone_after)
+    return voter_input.reports_within(voter_input.thresholds.alone_after)
 
 
 def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int) -> bool:
@@ -60,7 +65,7 @@ def survives_any_failure(voters: Set[str], broken: Collection[Ends], quorum: int
     )
 
 
-def failed_connections(known: VoterInput) -> dict[str, dict[str, float | None]]:
+def failed_connections(voter_input: VoterInput) -> dict[str, dict[str, float | None]]:
     """Return the seconds for which each sidecar has failed to connect to each other member.
 
     The result is indexed by the sidecar's node, then by the member. None means that the sidecar connects.
@@ -68,15 +73,15 @@ def failed_connections(known: VoterInput) -> dict[str, dict[str, float | None]]:
     member is left out, because a firewall may block only the sidecar, and not its server.
     """
     found = {}
-    for reporter, received in known.reports.items():
+    for reporter, received in voter_input.reports.items():
         contacts = {peer: contact for peer, contact in received.members.items() if peer != reporter}
         if not all(contact.never_connected for contact in contacts.values()):
             found[reporter] = {peer: contact.unconnected for peer, contact in contacts.items()}
-    others = {peer: member for peer, member in known.members.items() if member is not known.own}
+    others = {peer: member for peer, member in voter_input.members.items() if member is not voter_input.own}
     if not all(member.never_connected for member in others.values()):
-        found[known.own_id or ""] = {
-            peer: member.unconnected_for(known.thresholds, known.now)
+        found[voter_input.own_id or ""] = {
+            peer: member.unconnected_for(voter_input.thresholds, voter_input.now)
             for peer, member in others.items()
-            if not may_be_blocked_here(known, member)
+            if not may_be_blocked_here(voter_input, member)
         }
     return found

@@ -30,48 +30,57 @@ def stores_entries(member: Member, log: LogHistory, now: float) -> bool:
     return member.log_grew_after > since and (log.behind.get(member.server.id) or 0.0) <= CAUGHT_UP
 
 
-def sends_entries(known: VoterInput, member: Member) -> bool:
+def sends_entries(voter_input: VoterInput, member: Member) -> bool:
     """Return whether ``member`` leads and answers no probe, but its new entries still reach this node."""
-    own = known.own
-    is_silent_leader = member.server.id == known.leader.id and member.detected.reason is Reason.PROCESS_SILENT
-    since = max(member.answered_at + known.thresholds.suspect_after, known.now - _RECENT)
+    own = voter_input.own
+    is_silent_leader = (
+        member.server.id == voter_input.leader.id and member.detected.reason is Reason.PROCESS_SILENT
+    )
+    since = max(member.answered_at + voter_input.thresholds.suspect_after, voter_input.now - _RECENT)
     return is_silent_leader and own is not None and own.log_grew_after > since
 
 
-def any_log_changed(known: VoterInput, since: float) -> bool:
+def any_log_changed(voter_input: VoterInput, since: float) -> bool:
     """Return whether any member's log has changed after the time ``since``.
 
     That shows that there was a leader, even in an idle cluster, because each new leader adds an entry.
     """
-    return any(member.log_changed_at > since for member in known.members.values())
+    return any(member.log_changed_at > since for member in voter_input.members.values())
 
 
-def leads_fewer_members(known: VoterInput) -> bool:
+def leads_fewer_members(voter_input: VoterInput) -> bool:
     """Return whether a working leader suggests that the cluster has fewer members than this sidecar lists.
 
     A leader without a majority steps down. So if the leader's main loop works, and no Raft configuration
     confirms the static or stored members, the missing ones may have left the cluster. The quorum then does
     not count as lost.
     """
-    leader = None if _are_members_confirmed(known) else known.members.get(known.leader.id or "")
-    return leader is not None and known.now - leader.main_loop_heard_at < known.thresholds.suspect_after
+    leader = (
+        None if _are_members_confirmed(voter_input) else voter_input.members.get(voter_input.leader.id or "")
+    )
+    return (
+        leader is not None
+        and voter_input.now - leader.main_loop_heard_at < voter_input.thresholds.suspect_after
+    )
 
 
-def leader_reaches(known: VoterInput, peer: str) -> bool:
+def leader_reaches(voter_input: VoterInput, peer: str) -> bool:
     """Return whether a member is the leader, or the sidecar of the leader has contact with it."""
-    leader = known.any_leader
-    return peer == leader or _connects(_contact(known, leader, peer), known.now - known.thresholds.gone_after)
+    leader = voter_input.any_leader
+    return peer == leader or _connects(
+        _contact(voter_input, leader, peer), voter_input.now - voter_input.thresholds.gone_after
+    )
 
 
-def runs_but_refuses(known: VoterInput, member: Member) -> bool:
+def runs_but_refuses(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a member refuses this sidecar's probes, although its own sidecar sees it running."""
-    contact = _contact(known, member.server.id, member.server.id)
-    since = max(member.detected.since, known.now - known.thresholds.suspect_after)
+    contact = _contact(voter_input, member.server.id, member.server.id)
+    since = max(member.detected.since, voter_input.now - voter_input.thresholds.suspect_after)
     is_up = contact is not None and contact.contact_at > since and not contact.refused
     return is_up and member.detected.reason is Reason.REFUSED
 
 
-def may_take_part(known: VoterInput, member: Member) -> bool:
+def may_take_part(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a member that is not online for this sidecar may still help to commit.
 
     There are two such cases:
@@ -80,63 +89,69 @@ def may_take_part(known: VoterInput, member: Member) -> bool:
     - The member is the leader and refuses connections, but its own sidecar does not confirm that. A leader
       opens its connections itself, and would step down without a majority.
     """
-    peer, detected, leader = member.server.id, member.detected, known.leader.id
+    peer, detected, leader = member.server.id, member.detected, voter_input.leader.id
     if detected.state is State.RECOVERING:
         return leader is not None
-    contact = _contact(known, peer, peer)
-    is_down = member is known.own or (contact is not None and contact.refused)
+    contact = _contact(voter_input, peer, peer)
+    is_down = member is voter_input.own or (contact is not None and contact.refused)
     return detected.reason is Reason.REFUSED and leader == peer and not is_down
 
 
-def is_behind_firewall(known: VoterInput, member: Member) -> bool:
+def is_behind_firewall(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a member works, and only this sidecar can't connect to it.
 
     A follower works if the leader's sidecar connects to it. The leader works if its own sidecar reports no
     fault.
     """
-    peer, leader = member.server.id, known.any_leader
-    if member.unconnected_for(known.thresholds, known.now) is None:
+    peer, leader = member.server.id, voter_input.any_leader
+    if member.unconnected_for(voter_input.thresholds, voter_input.now) is None:
         return False
-    contact = _contact(known, leader, peer)
+    contact = _contact(voter_input, leader, peer)
     if peer != leader:
         return member.detected.reason is Reason.REFUSED and _connects(contact, member.detected.since)
     if member.detected.reason is not Reason.MAIN_LOOP_SILENT:
-        return runs_but_refuses(known, member)
+        return runs_but_refuses(voter_input, member)
     # This sidecar can't connect, so its probes have not tested the leader's main loop. The leader counts as
     # hung only if the leader's own sidecar finds that.
-    if member is known.own:
+    if member is voter_input.own:
         return not member.evidence.main_loop_stopped
     return contact is None or not contact.unanswered
 
 
-def may_be_blocked_here(known: VoterInput, member: Member) -> bool:
+def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a firewall on this host may be the only reason why a follower seems to have failed.
 
     The evidence is that the probes of the leader stopped connecting at the same moment, although the leader's
     heartbeats still arrive. This applies only if there is no credible report that could decide it.
     """
-    leader = known.members.get(known.leader.id or "")
-    if leader is None or known.credible or member is leader or known.own in (leader, member):
+    leader = voter_input.members.get(voter_input.leader.id or "")
+    if leader is None or voter_input.credible or member is leader or voter_input.own in (leader, member):
         return False
-    to_leader, to_member = (each.unconnected_for(known.thresholds, known.now) for each in (leader, member))
-    if to_leader is None or to_member is None or abs(to_leader - to_member) >= known.thresholds.suspect_after:
+    to_leader, to_member = (
+        each.unconnected_for(voter_input.thresholds, voter_input.now) for each in (leader, member)
+    )
+    if (
+        to_leader is None
+        or to_member is None
+        or abs(to_leader - to_member) >= voter_input.thresholds.suspect_after
+    ):
         return False
     return leader.detected.state in {State.ONLINE, State.RECOVERING}
 
 
-def _are_members_confirmed(known: VoterInput) -> bool:
+def _are_members_confirmed(voter_input: VoterInput) -> bool:
     """Return whether the voters are those of a Raft configuration: of this node, or in a report."""
-    voters = {member.server.id for member in known.members.voters}
-    reported = (received.report.configuration for received in known.credible.values())
-    return known.has_configuration or any(
+    voters = {member.server.id for member in voter_input.members.voters}
+    reported = (received.report.configuration for received in voter_input.credible.values())
+    return voter_input.has_configuration or any(
         voters == {server.id for server in configuration.servers if server.suffrage is Suffrage.VOTER}
         for configuration in reported
         if configuration
     )
 
 
-def _contact(known: VoterInput, reporter: str | None, peer: str) -> ReportedContact | None:
-    received = known.credible.get(reporter or "")
+def _contact(voter_input: VoterInput, reporter: str | None, peer: str) -> ReportedContact | None:
+    received = voter_input.credible.get(reporter or "")
     return None if received is None else received.members.get(peer)
 
 

@@ -106,72 +106,76 @@ _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader"
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
-def voters_of(known: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[str, Voter]:
+def voters_of(voter_input: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[str, Voter]:
     """Return the standing of each voter, by id.
 
     A voter that the cluster has removed while it was down is included, and is lost until it is replaced.
     """
     voters = {
-        peer: _removed(known, peer) if member.removed else _voter(known, member, log, faults)
-        for peer, member in known.members.items()
+        peer: _removed(voter_input, peer) if member.removed else _voter(voter_input, member, log, faults)
+        for peer, member in voter_input.members.items()
         if member.is_voter or member.removed
     }
-    for peer, follows in following(known).items():
+    for peer, follows in following(voter_input).items():
         if follows or peer not in voters:
             continue
-        member, absence = known.members[peer], voters[peer].absence
+        member, absence = voter_input.members[peer], voters[peer].absence
         # "Does not follow the leader" is the reason only if the voter has no more specific one.
-        is_unexplained = not absence or _cannot_return(known, member, absence, faults)
-        if is_unexplained and not participation.stores_entries(member, log, known.now):
+        is_unexplained = not absence or _cannot_return(voter_input, member, absence, faults)
+        if is_unexplained and not participation.stores_entries(member, log, voter_input.now):
             voters[peer] = _NOT_FOLLOWING
     return voters
 
 
-def _cannot_return(known: VoterInput, member: Member, absence: Absence, faults: MemberFaults) -> bool:
+def _cannot_return(voter_input: VoterInput, member: Member, absence: Absence, faults: MemberFaults) -> bool:
     """Return whether a voter seems to be on its way back, but is still cut off."""
     if absence is Absence.RECOVERING:
-        return member.unconnected_for(known.thresholds, known.now) is not None
+        return member.unconnected_for(voter_input.thresholds, voter_input.now) is not None
     peer = member.server.id
     return absence is Absence.CATCHING_UP and (
         peer in faults.partitioned
-        or (faults.raft_uses_api_certificate and bool(certificate_signs(known, peer)))
+        or (faults.raft_uses_api_certificate and bool(certificate_signs(voter_input, peer)))
     )
 
 
-def applies_nothing(known: VoterInput, trends: Trends) -> bool:
+def applies_nothing(voter_input: VoterInput, trends: Trends) -> bool:
     """Return whether this node's state machine hangs.
 
     A node that is still catching up is exempt, because its state machine pauses while it restores a snapshot.
     """
     since = trends.state_machine.stuck_since
-    is_stuck = since is not None and known.now - since >= _NOT_APPLYING
-    return is_stuck and known.own_id not in trends.log.returning
+    is_stuck = since is not None and voter_input.now - since >= _NOT_APPLYING
+    return is_stuck and voter_input.own_id not in trends.log.returning
 
 
-def not_applying(known: VoterInput, trends: Trends) -> set[str]:
+def not_applying(voter_input: VoterInput, trends: Trends) -> set[str]:
     """Return the members whose state machine hung at the last report, and that have not restarted since."""
     reported = {
         peer
-        for peer, received in known.reports.items()
-        if received.assessment.applies_nothing and not known.members[peer].failed_since(received.at)
+        for peer, received in voter_input.reports.items()
+        if received.assessment.applies_nothing and not voter_input.members[peer].failed_since(received.at)
     }
-    return reported | {known.own.server.id} if known.own and applies_nothing(known, trends) else reported
+    return (
+        reported | {voter_input.own.server.id}
+        if voter_input.own and applies_nothing(voter_input, trends)
+        else reported
+    )
 
 
-def _removed(known: VoterInput, peer: str) -> Voter:
-    if known.members.successor(peer):
+def _removed(voter_input: VoterInput, peer: str) -> Voter:
+    if voter_input.members.successor(peer):
         return Voter(Standing.LOST, "has a replacement that is not a voter yet", Absence.CATCHING_UP)
     return Voter(Standing.LOST, "was removed from the cluster", Absence.FAILED)
 
 
-def _voter(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
+def _voter(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
     peer = member.server.id
-    failure = _failure(known, member, log, faults)
+    failure = _failure(voter_input, member, log, faults)
     if failure is None:
-        voter = _doubt(known, member, log, faults)
+        voter = _doubt(voter_input, member, log, faults)
     else:
-        voter = _unless_refuted(failure, known, member, log)
-    if member.is_flapping(known.now) and not is_rolling_restart(known, member):
+        voter = _unless_refuted(failure, voter_input, member, log)
+    if member.is_flapping(voter_input.now) and not is_rolling_restart(voter_input, member):
         if voter in {_COUNTS, UNKNOWN_LOG}:
             return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
         return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
@@ -181,7 +185,7 @@ def _voter(known: VoterInput, member: Member, log: LogHistory, faults: MemberFau
     return voter
 
 
-def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter | None:
+def _failure(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter | None:
     """Return why a voter seems to be missing, or None if it does not."""
     peer, detected = member.server.id, member.detected
     why, absence = f"is {detected.state}", Absence.FAILED
@@ -190,7 +194,7 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
     # has caught up.
     without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
     if detected.state is State.OFFLINE:
-        why = "is sealed" if peer in known.sealed else why
+        why = "is sealed" if peer in voter_input.sealed else why
     elif detected.state is State.RECOVERING:
         absence = Absence.RECOVERING
     elif peer in faults.full_disk:
@@ -210,24 +214,26 @@ def _failure(known: VoterInput, member: Member, log: LogHistory, faults: MemberF
     return Voter(Standing.LOST, why, absence)
 
 
-def _unless_refuted(failure: Voter, known: VoterInput, member: Member, log: LogHistory) -> Voter:
+def _unless_refuted(failure: Voter, voter_input: VoterInput, member: Member, log: LogHistory) -> Voter:
     """Return the standing ``failure``, or a better one if there is evidence that the voter takes part.
 
     Observed progress outweighs what refused probes or a full disk suggest.
     """
-    if participation.is_behind_firewall(known, member) or participation.sends_entries(known, member):
+    if participation.is_behind_firewall(voter_input, member) or participation.sends_entries(
+        voter_input, member
+    ):
         return _UNREACHABLE
-    if participation.may_be_blocked_here(known, member):
+    if participation.may_be_blocked_here(voter_input, member):
         return UNPROVEN
-    if not participation.stores_entries(member, log, known.now):
-        may_confirm = participation.may_take_part(known, member)
+    if not participation.stores_entries(member, log, voter_input.now):
+        may_confirm = participation.may_take_part(voter_input, member)
         return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
     if member.detected.state in {State.OFFLINE, State.STALLED}:
         return _UNREACHABLE
     return replace(failure, standing=Standing.AT_RISK, takes_part=True)
 
 
-def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
+def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
     """Return the standing of a voter that shows no failure: it counts, is at risk, or is unknown."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
@@ -239,7 +245,7 @@ def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFau
         return Voter(
             Standing.AT_RISK,
             "is reachable from only some nodes",
-            takes_part=participation.leader_reaches(known, peer),
+            takes_part=participation.leader_reaches(voter_input, peer),
         )
     if peer in faults.not_applying:
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
@@ -249,7 +255,7 @@ def _doubt(known: VoterInput, member: Member, log: LogHistory, faults: MemberFau
         return Voter(Standing.AT_RISK, "has a problem that is unverified", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:
         return Voter(Standing.AT_RISK, f"is {behind:.0f} s behind the leader", takes_part=True)
-    return _COUNTS if has_recent_log(member, known.now) else UNKNOWN_LOG
+    return _COUNTS if has_recent_log(member, voter_input.now) else UNKNOWN_LOG
 
 
 def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
@@ -261,10 +267,10 @@ def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absenc
     return Absence.CATCHING_UP if absence and peer in log.returning else absence
 
 
-def is_rolling_restart(known: VoterInput, member: Member) -> bool:
+def is_rolling_restart(voter_input: VoterInput, member: Member) -> bool:
     """Return whether all other voters have restarted too, since the first of a member's last four failures.
 
     Those failures are then explained by rolling restarts, and are not crashes.
     """
-    others = (other for other in known.members.voters if other is not member)
+    others = (other for other in voter_input.members.voters if other is not member)
     return all(other.failed_since(member.first_failure_at) for other in others)

@@ -2,5 +2,5 @@
 
 ``source.py`` polls the API once per T, which is usually once per second. In each poll, the adapter of the
 node's system (``adapter.py``) sends its requests, and converts the answers to evidence. ``registry.py`` lists
-the adapters. Many pauses in this folder are counted in polls, and the names in the code call a poll a "turn".
+the adapters. Many pauses in this folder are counted in polls.
 """

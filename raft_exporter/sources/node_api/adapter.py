@@ -35,7 +35,7 @@ from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
-EVERY: Final = 10
+FULL_POLL_EVERY: Final = 10
 """The number of polls between two full polls, in which an adapter also reports what has not changed."""
 OPTIONAL_SHARE: Final = 0.5
 """The share of a poll's timeout that an optional request may take, so that it can't make the poll fail."""
@@ -211,7 +211,7 @@ class Adapter(ABC):
     }
     """For each kind of data that health checks need, what must be set up to get it on this system.
 
-    The table in docs/systems.md is generated from this and from ``exceptions``.
+    The table in docs/systems.md is generated from this and from ``check_conditions``.
     """
     exports: ClassVar[dict[str, Condition]] = {
         **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
@@ -235,7 +235,7 @@ class Adapter(ABC):
     The examination (``tests/exam``) checks this on real servers. A metric that only some systems have needs
     an entry only in their adapters.
     """
-    exceptions: ClassVar[dict[str, Condition]] = {
+    check_conditions: ClassVar[dict[str, Condition]] = {
         LEADER_DEPOSED.name: Condition.NEVER,
         SEAL_FAILING.name: Condition.NEVER,
     }
@@ -271,7 +271,7 @@ class Adapter(ABC):
         """What the sidecar knows from its other sources. ``source.py`` sets it before each poll."""
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
-        self._turns = Turns()
+        self._changes = ChangeFilter()
 
     def _find_own(self, servers: Sequence[Server], own_id: str | None, api_host: str) -> Server | None:
         """Return which of the ``servers`` is this node. If that is not clear, add a hint and return None.
@@ -365,7 +365,7 @@ class Adapter(ABC):
         """
 
 
-class Turns:
+class ChangeFilter:
     """Counts the polls, and filters out the evidence that has not changed since the previous poll.
 
     In every tenth poll, all evidence passes.
@@ -377,7 +377,7 @@ class Turns:
 
     def begin(self) -> bool:
         """Begin a poll. Return whether it is a tenth one, in which the adapter requests everything."""
-        is_full = self._count % EVERY == 0
+        is_full = self._count % FULL_POLL_EVERY == 0
         self._count += 1
         if is_full:
             self._reported.clear()

@@ -132,7 +132,7 @@ class JsonAdapter(DescribedAdapter):
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the node. NodeError if the response has none of the fields."""
-        self._turns.begin()
+        self._changes.begin()
         answer = await api.get("")
         if answer.status == self._node.api.no_leader_status:
             self.readings = {"leader_id": f"status {answer.status}: no leader"}
@@ -157,7 +157,7 @@ class JsonAdapter(DescribedAdapter):
             raise NodeError("malformed", f"{_ANSWER}: expected the fields of node.api.fields, found none")
         self.hints |= {f"node.api.fields.{name}": hint for name, hint in fields.missing.items()}
         self.readings = fields.readings
-        return [*self._turns.news(self._identity(own_id, own_address, servers), members), status]
+        return [*self._changes.news(self._identity(own_id, own_address, servers), members), status]
 
     def _as_listed(self, address: str, servers: Sequence[Server], api_host: str) -> str:
         """Return the node's address as the list of members has it, such as 127.0.0.1 for localhost."""

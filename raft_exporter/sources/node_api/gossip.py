@@ -17,7 +17,7 @@ from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Server, ServerOpinion, Suffrage
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.text import is_text
-from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OPTIONAL_SHARE, OptionalHint, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 
@@ -109,7 +109,7 @@ class Gossip:
         self._wait -= 1
         if self._wait > 0:
             return
-        self._members, self._wait = (), EVERY
+        self._members, self._wait = (), FULL_POLL_EVERY
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 found = await read(api, self._path, _MEMBERS)
@@ -123,7 +123,7 @@ class Gossip:
         members = found.members if isinstance(found, _Wrapped) else found
         self._members = [member for member in members if member.raft_address][:MAX_SERVERS]
         self.hint = "" if members else self._needs  # Consul omits what the token may not read
-        self._wait = _HURRY if any(member.status in _FAILED for member in self._members) else EVERY
+        self._wait = _HURRY if any(member.status in _FAILED for member in self._members) else FULL_POLL_EVERY
         if len(members) - len(self._members) > _MANY_CLIENTS:
             self._wait = _PAUSE
 
@@ -172,8 +172,8 @@ def _ids(members: Iterable[GossipMember]) -> tuple[str, ...]:
 
 def _absent(members: Iterable[GossipMember], servers: Sequence[Server]) -> tuple[str, ...]:
     """Return the ids of the Raft ``servers`` that match no gossip member, by id or by address."""
-    known = {key for member in members for key in (member.known_tags.id, member.raft_address)}
-    return tuple(server.id for server in servers if known.isdisjoint((server.id, server.address)))
+    in_gossip = {key for member in members for key in (member.known_tags.id, member.raft_address)}
+    return tuple(server.id for server in servers if in_gossip.isdisjoint((server.id, server.address)))
 
 
 def _may_vote(member: GossipMember) -> bool:

@@ -156,7 +156,7 @@ class Agent(Adapter):
         """The endpoints that have refused the token, each with the number of polls until the next attempt."""
         self._rejects_token = False
         """The token is invalid, or was refused too soon after a restart to tell why."""
-        self._turns_with_leader = 1
+        self._polls_with_leader = 1
         """The number of consecutive polls that have succeeded and found the same leader."""
         self._leader: str | None = None
         self._names: dict[str, str] = {}
@@ -186,13 +186,13 @@ class Agent(Adapter):
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the agent. NodeError if it does not answer, or is not a server."""
-        due = self._turns.begin()
+        due = self._changes.begin()
         self._refused = {path: left - 1 for path, left in self._refused.items() if left > 1}
-        turns_with_leader, self._turns_with_leader = self._turns_with_leader, 0
+        polls_with_leader, self._polls_with_leader = self._polls_with_leader, 0
         last_role, self._role = self._role, None
-        if not turns_with_leader:
+        if not polls_with_leader:
             self._intervals.reset()
-        own = await self._ask_own(api, turns_with_leader)
+        own = await self._ask_own(api, polls_with_leader)
         leader_address = await self._leader_address(api) if own is None else own.leader_address
         received_at = asyncio.get_running_loop().time()
         if own is None:
@@ -204,10 +204,10 @@ class Agent(Adapter):
         if members is not None:
             self._servers = members.servers
         if self._leader and self._leader != leader_address:
-            turns_with_leader = 0  # the server may have restarted, or joined another cluster
+            polls_with_leader = 0  # the server may have restarted, or joined another cluster
         self._leader = leader_address
-        self._turns_with_leader = turns_with_leader + 1 if leader_address else 0
-        if self._turns_with_leader in {1, SETTLED}:
+        self._polls_with_leader = polls_with_leader + 1 if leader_address else 0
+        if self._polls_with_leader in {1, SETTLED}:
             # Retry the refused endpoints. A restarted server refuses every token until a leader sends it the
             # commit index.
             self._refused.clear()
@@ -230,7 +230,7 @@ class Agent(Adapter):
             else await self._intervals.ask(api, self.metrics_path, received_at, is_needed=is_needed)
         )
         now = asyncio.get_running_loop().time()
-        news, logs = self._turns.news(opinion, identity, members), self._autopilot.new_logs(now)
+        news, logs = self._changes.news(opinion, identity, members), self._autopilot.new_logs(now)
         return [*news, *main_loop, *logs, replace(status, age=now - received_at)]
 
     async def _opinion(
@@ -238,7 +238,7 @@ class Agent(Adapter):
     ) -> ServerOpinion:
         opinion = ServerOpinion(rejects_token=self._rejects_token)
         if own is not None:
-            if self._turns_with_leader:
+            if self._polls_with_leader:
                 await self._gossip.update(api)
             opinion = replace(
                 self._gossip.opinion(own.member, self._servers),
@@ -277,7 +277,7 @@ class Agent(Adapter):
             api = api.without(self.auth_header)
         return self._forwarding.fails(api, status.leader_address if follows else "", now)
 
-    async def _ask_own(self, api: Api, turns_with_leader: int) -> OwnServer | None:
+    async def _ask_own(self, api: Api, polls_with_leader: int) -> OwnServer | None:
         if SELF in self._refused:
             return None
         try:
@@ -288,12 +288,12 @@ class Agent(Adapter):
         except TimeoutError:
             return None
         except NodeError as error:
-            is_settled = turns_with_leader >= SETTLED
+            is_settled = polls_with_leader >= SETTLED
             reason = await self._why_refused(api, error, is_settled=is_settled)
             if reason is None:
                 raise
             self._rejects_token = bool(self.refused_token) if is_settled else api.sends(self.auth_header)
-            may_restore = self._rejects_token and 0 < turns_with_leader < _RESTORING
+            may_restore = self._rejects_token and 0 < polls_with_leader < _RESTORING
             self._refused[SELF] = _RESTORING_PAUSE if may_restore else REFUSED_FOR
             self.hints[SELF] = f"{error}; {reason}"
             return None

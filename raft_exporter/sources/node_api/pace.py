@@ -115,7 +115,7 @@ class Pace:
     """Decides in each poll which of the costly requests are due."""
 
     def __init__(self) -> None:
-        self._turn = self._changed_at = 0
+        self._poll = self._changed_at = 0
         self._summary: object = None
         self._longest = 1.0
         """The limit, in polls, that a recent change puts on the pause of each request."""
@@ -126,10 +126,10 @@ class Pace:
 
         The requests speed up less if the client ``backs_off`` from an overloaded server.
         """
-        self._turn += 1
+        self._poll += 1
         if summary != self._summary:
-            self._summary, self._changed_at = summary, self._turn
-        age = self._turn - self._changed_at
+            self._summary, self._changed_at = summary, self._poll
+        age = self._poll - self._changed_at
         if age < (_AFTER_CHANGE if is_well else _TROUBLE):
             self._longest = _WATCHFUL_PAUSE if backs_off else 1
         elif age < _WATCHFUL and not is_well and not backs_off:
@@ -143,7 +143,7 @@ class Pace:
         A request is due ``pause`` polls after it was last sent. If it ``hurries``, it is due sooner after a
         change.
         """
-        if self._turn - self._asked_at.get(request, NEVER) < min(pause, self._longest if hurries else pause):
+        if self._poll - self._asked_at.get(request, NEVER) < min(pause, self._longest if hurries else pause):
             return False
-        self._asked_at[request] = self._turn
+        self._asked_at[request] = self._poll
         return True

@@ -96,7 +96,7 @@ class RqliteAdapter(Adapter):
     }
     exports = Adapter.exports | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
     # rqlite's API hangs whenever its state machine does, so it can't report a stalled one.
-    exceptions = Adapter.exceptions | {
+    check_conditions = Adapter.check_conditions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
         APPLY_STALLED.name: Condition.NEVER,
     }
@@ -113,7 +113,7 @@ class RqliteAdapter(Adapter):
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the node. NodeError if its store is not open."""
-        self._turns.begin()
+        self._changes.begin()
         try:
             found = await read(api, STATUS, _STATUS)
         except NodeError as error:
@@ -137,7 +137,7 @@ class RqliteAdapter(Adapter):
             identity = NodeIdentity(store.node_id, store.addr, timeout)
         status = store.raft.status(*_leader(store.leader, servers))
         opinion = ServerOpinion(version=version_or_empty(found.build.version))
-        return [*self._turns.news(opinion, identity, members), status]
+        return [*self._changes.news(opinion, identity, members), status]
 
 
 def _leader(leader: _Leader | None, servers: Sequence[Server]) -> tuple[str | None, str]:

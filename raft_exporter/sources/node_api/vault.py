@@ -57,8 +57,8 @@ from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import (
-    EVERY,
     FORWARDING,
+    FULL_POLL_EVERY,
     NO_CONFIG,
     OF_WRITE_PROBE,
     OPTIONAL_SHARE,
@@ -127,7 +127,7 @@ _TOLD_PAUSE: Final = 300
 
 This long pause applies only while the leader's sidecar reports, because its reports show each change.
 """
-_BUSY_TURNS: Final = 2
+_BUSY_POLLS: Final = 2
 """How many polls in a row can time out on a server that is only busy.
 
 After more timeouts, the server may have restarted or been paused, so its earlier metrics are discarded.
@@ -217,7 +217,7 @@ class VaultAdapter(Adapter):
         "raft_node_leader_silence_seconds": Condition.TELEMETRY,
         "raft_peer_autopilot_healthy": Condition.TOKEN,
     }
-    exceptions = Adapter.exceptions | {
+    check_conditions = Adapter.check_conditions | {
         PEER_STALLED.name: Condition.TELEMETRY,  # a Vault standby refuses its metrics to every token
         LEADER_DEPOSED.name: Condition.TOKEN,
         SEAL_FAILING.name: Condition.BOTH,  # Vault 1.15+ needs neither token nor telemetry
@@ -261,7 +261,7 @@ class VaultAdapter(Adapter):
         self._names_active = False
         """Whether ``sys/leader`` has ever named another node. With ``redact_addresses``, it never does."""
         self._intervals = Intervals()
-        self._failed_turns = 0
+        self._failed_polls = 0
         self._was_active = False
         self._leads: bool | None = None
         """Whether the node was the leader in the last response with a leader. None before that."""
@@ -294,7 +294,7 @@ class VaultAdapter(Adapter):
         """Request the state of the node. NodeError if it is sealed, or does not store its data in Raft."""
         loop = asyncio.get_running_loop()
         began = loop.time()
-        self._turns.begin()
+        self._changes.begin()
         health = await self._begin(api)
         leader, _, _, _, main_loop, logs = await asyncio.gather(
             self._optional(LEADER, ask_leader, api),
@@ -306,11 +306,11 @@ class VaultAdapter(Adapter):
         )
         servers = self._servers
         await self._check_storage(api, health, leader, servers)
-        known = servers or self._listed_servers(health, leader)
+        candidates = servers or self._listed_servers(health, leader)
         own_address = leader.address if leader is not None and leader.is_self else ""
-        own_id, protocol_version = self._identify(known, own_address, api.host)
+        own_id, protocol_version = self._identify(candidates, own_address, api.host)
         self._update_deposed(health, logs)
-        leadership = self._raft_leadership(health, leader, known, own_id, loop.time())
+        leadership = self._raft_leadership(health, leader, candidates, own_id, loop.time())
         self._test_forwarding(api, health, leader)
         leadership = self._with_forwarding(leadership, api, health, leader, loop.time())
         status = replace(
@@ -330,7 +330,7 @@ class VaultAdapter(Adapter):
             cannot_forward=leadership.cannot_forward,
             requests_fail=leadership.requests_fail,
         )
-        news = self._turns.news(opinion, identity, None if servers is None else servers.configuration)
+        news = self._changes.news(opinion, identity, None if servers is None else servers.configuration)
         # Use the log positions only if they come from the present leader. A former leader can still report
         # outdated ones, for example if its disk is full.
         is_current = logs is not None and logs.leader == status.leader_id
@@ -349,8 +349,8 @@ class VaultAdapter(Adapter):
             # Forget the counters of Raft states, because the node may restart before its next answer.
             self._entries = StateEntries()
             self._servers, self._metrics, self._autopilot, self._is_settled = None, None, None, False
-            self._failed_turns += 1
-            if error.reason != "timeout" or self._failed_turns > _BUSY_TURNS:
+            self._failed_polls += 1
+            if error.reason != "timeout" or self._failed_polls > _BUSY_POLLS:
                 self._intervals.reset()
             if error.reason != "timeout":
                 self._forwarded_read, self._failed_forwarding = ForwardedRead(), None
@@ -360,7 +360,7 @@ class VaultAdapter(Adapter):
             if error.reason in {"sealed", "not_initialized"}:
                 await self._update_seal(api, is_active=False)
             raise
-        self._failed_turns = 0
+        self._failed_polls = 0
         failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
         own = health.ha_state, self._active, failures, self._is_settled
         is_well = self.situation.is_well and self._is_settled
@@ -706,7 +706,9 @@ class VaultAdapter(Adapter):
         try:
             servers = await self._read_servers(api, forwarding)
         except NodeError as error:
-            if error.reason == "permission" and self._pace.is_due(self.whoami_path, EVERY, hurries=False):
+            if error.reason == "permission" and self._pace.is_due(
+                self.whoami_path, FULL_POLL_EVERY, hurries=False
+            ):
                 refusal = await self._refusal_of_token(forwarding)
                 self.refused_token = self.refused_token if refusal is None else refusal
             raise

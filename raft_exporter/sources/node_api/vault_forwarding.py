@@ -48,7 +48,7 @@ One is not enough: a leader that fails to become active commits too, but only br
 """
 _COMMIT_VALID: Final = 3.0
 """Seconds for which the last growth of the commit index still shows that the leader works."""
-_RECENT_TURNS: Final = 3
+_RECENT_POLLS: Final = 3
 """Within how many polls a follower must reach the log index that the leader has reported."""
 _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests of the redirect, and the timeout of each."""
@@ -115,7 +115,7 @@ class FailedForwarding:
         self._began = self._committed_at = now
         self._commit_index = active.raft_committed_index
         self._commits = 0
-        self._leader_indexes: deque[int] = deque(maxlen=_RECENT_TURNS)
+        self._leader_indexes: deque[int] = deque(maxlen=_RECENT_POLLS)
 
     def followed_address(
         self, active: Leader, reporting: ReportingLeader | None, now: float, *, has_no_active: bool

@@ -12,14 +12,14 @@ from msgspec import Struct
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import EVERY, OPTIONAL_SHARE, OptionalHint, read
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OPTIONAL_SHARE, OptionalHint, read
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.vault_answers import ask_seal_status
 
 BACKEND_STATUS: Final = "/v1/sys/seal-backend-status"
 _BACKEND_PAUSE: Final = 3
 """Polls between two requests for the health of the seal."""
-_KIND_PAUSE: Final = 30 * EVERY
+_KIND_PAUSE: Final = 30 * FULL_POLL_EVERY
 """Polls between two requests for the seal's type, which changes only with a migration."""
 GAUGE_PAUSE: Final = 7
 """Polls between two requests for the metrics, while only a gauge there shows the seal's health.
@@ -102,7 +102,7 @@ class Seal:
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 if self._wait < 0:
-                    self._wait = EVERY
+                    self._wait = FULL_POLL_EVERY
                     self.auto_unseal, self._wait = (await ask_seal_status(api)).auto_unseal, _KIND_PAUSE
                 if (
                     is_active

@@ -8,7 +8,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome
-from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_turn
+from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_request_at
 
 _GONE_FOR: Final = 4
 """For how many intervals (2 T by default) probes must fail for the next answer to count as a return."""
@@ -101,5 +101,5 @@ class Schedule:
         elif self._failing_since is not None:
             delay = timing.interval
         else:
-            return next_turn(now, timing.interval)
+            return next_request_at(now, timing.interval)
         return max(began + delay, now + delay / 5)

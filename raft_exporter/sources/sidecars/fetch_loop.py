@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report
 from raft_exporter.runtime.logs import event
-from raft_exporter.sources.member_tasks import MAX_INTERVALS, Clock, next_turn
+from raft_exporter.sources.member_tasks import MAX_INTERVALS, Clock, next_request_at
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 
 _log = logging.getLogger(__name__)
@@ -111,5 +111,5 @@ class FetchLoop(ABC):
         """
         now, interval = self.clock.now(), self.timing.interval
         urgent = self._failures and not self.calm
-        due = max(began + interval, now + interval / 5) if urgent else next_turn(now, interval)
+        due = max(began + interval, now + interval / 5) if urgent else next_request_at(now, interval)
         await self.clock.sleep_until(due)

@@ -144,10 +144,10 @@ class ReportFetcher(FetchLoop):
                     raise no_report(error) from error
 
     async def _fetch_once(self, patience: float) -> tuple[bytes, bool]:
-        question, required = self._question(), self._trust.secrets is not None
+        signed, required = self._signed_request(), self._trust.secrets is not None
         async with self._session.get(
             self.place.url + PATH,
-            headers=self._headers(question),
+            headers=self._headers(signed),
             allow_redirects=False,
             timeout=aiohttp.ClientTimeout(total=patience, sock_connect=self.timing.connect),
             ssl=self._context(),
@@ -157,7 +157,7 @@ class ReportFetcher(FetchLoop):
                 reason = _STATUSES.get(response.status, "status")
                 node = UNKNOWN_NODE
                 if reason == "no_node":
-                    node = await _unnamed_node(response, question if required else None)
+                    node = await _unnamed_node(response, signed if required else None)
                 raise NoReportError(Outcome.BAD_ANSWER, reason, response.status, node)
             if response.content_type != _JSON:
                 raise NoReportError(Outcome.BAD_ANSWER, "content_type", response.content_type)
@@ -167,30 +167,30 @@ class ReportFetcher(FetchLoop):
             body = await read_body(response, MAX_BODY)
             if body is None:
                 raise NoReportError(Outcome.BAD_ANSWER, "too_large", f"more than {MAX_BODY} bytes")
-            proved = question is not None and question.is_answered_by(proof or "", response.status, body)
+            proved = signed is not None and signed.is_answered_by(proof or "", response.status, body)
             if required and not proved:
                 raise NoReportError(Outcome.BAD_ANSWER, "wrong_proof")
             if (date := _date(response)) is not None:
                 self._callbacks.clock(date - self._wall())
             return body, proved
 
-    def _headers(self, question: OutgoingRequest | None) -> dict[str, str]:
+    def _headers(self, signed: OutgoingRequest | None) -> dict[str, str]:
         optional = {
-            "Authorization": question.authorization if question else "",
+            "Authorization": signed.authorization if signed else "",
             introductions.HEADER: self._callbacks.introduction() if self._lacks_id else "",
         }
         return _HEADERS | {name: value for name, value in optional.items() if value}
 
-    def _question(self) -> OutgoingRequest | None:
+    def _signed_request(self) -> OutgoingRequest | None:
         """Return a request that is signed with the shared secret, or else with the operators' token.
 
         Return None if the sidecar has neither.
         """
         token = self._callbacks.token()
-        known: Secrets = () if token is None else (token,)
+        keys: Secrets = () if token is None else (token,)
         if self._trust.secrets is not None:
-            known = self._trust.secrets.get(partial(self._callbacks.rejected, "token_file"))
-        return OutgoingRequest(known, member=self.peer if self._names_member else None) if known else None
+            keys = self._trust.secrets.get(partial(self._callbacks.rejected, "token_file"))
+        return OutgoingRequest(keys, member=self.peer if self._names_member else None) if keys else None
 
     def _context(self) -> ssl.SSLContext | bool:
         if self._trust.context is None:
@@ -239,14 +239,14 @@ class ReportFetcher(FetchLoop):
             )
 
 
-async def _unnamed_node(response: aiohttp.ClientResponse, question: OutgoingRequest | None) -> UnnamedNode:
+async def _unnamed_node(response: aiohttp.ClientResponse, signed: OutgoingRequest | None) -> UnnamedNode:
     """Return what a sidecar without a report says about its node, in its response with status 503.
 
-    If there is a signed request (``question``), a response without a valid proof for it is ignored.
+    If there is a signed request (``signed``), a response without a valid proof for it is ignored.
     """
     body = await read_body(response, MAX_BODY) or b""
     proof = response.headers.get(HEADER, "")
-    is_trusted = question is None or question.is_answered_by(proof, response.status, body)
+    is_trusted = signed is None or signed.is_answered_by(proof, response.status, body)
     return decode_unnamed(body) if is_trusted else UNKNOWN_NODE
 
 

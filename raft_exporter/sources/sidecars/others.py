@@ -125,7 +125,7 @@ class OtherSidecars:
         shared = [each.as_sent(wall) for each in overrides]
         return encode(report, shared, token, self._state.node, muted)
 
-    def known(self) -> Mapping[str, bool]:
+    def with_address(self) -> Mapping[str, bool]:
         """Return the members whose sidecar has a known address, and whether its reports are used."""
         if not self._config.enabled:
             return {}

@@ -25,7 +25,7 @@ SCHEME: Final = "Raft-Report"
 HEADER: Final = "Raft-Report-Proof"
 """The response header with the HMAC."""
 
-_QUESTION: Final = b"raft-exporter report question 1"
+_REQUEST_LABEL: Final = b"raft-exporter report question 1"
 _ANSWER: Final = b"raft-exporter report answer 1"
 _OVERRIDES: Final = b"raft-exporter overrides 1"
 _NONCE_BYTES: Final = 16
@@ -50,12 +50,12 @@ class OutgoingRequest:
 
     __slots__ = ("_asked", "authorization")
 
-    def __init__(self, known: Secrets, nonce: str | None = None, member: str | None = None) -> None:
+    def __init__(self, keys: Secrets, nonce: str | None = None, member: str | None = None) -> None:
         nonce = nonce or secrets.token_hex(_NONCE_BYTES)
         name = quote(member or "", safe="")
         about = _about(nonce, name)
-        self._asked = [VerifiedRequest(about, secret) for secret in known]
-        proofs = ", previous=".join(_mac(secret, _QUESTION, about) for secret in known)
+        self._asked = [VerifiedRequest(about, secret) for secret in keys]
+        proofs = ", previous=".join(_mac(secret, _REQUEST_LABEL, about) for secret in keys)
         self.authorization = f"{SCHEME} nonce={nonce}{name and f', member={name}'}, proof={proofs}"
 
     def is_answered_by(self, proof: str, status: int, body: bytes) -> bool:
@@ -77,15 +77,15 @@ class VerifiedRequest:
         return _mac(self._secret, _ANSWER, b"%s\n%d\n%s" % (self._about, status, body))
 
 
-def verify_request(authorization: str | None, known: Secrets) -> VerifiedRequest | None:
+def verify_request(authorization: str | None, keys: Secrets) -> VerifiedRequest | None:
     """Return the authenticated request. None if its HMAC is not valid."""
     found = _AUTHORIZATION.fullmatch(authorization or "")
     if found is None:
         return None
     nonce, member, *proofs = found.groups("")
     about = _about(nonce, member)
-    for secret in known:
-        expected = _mac(secret, _QUESTION, about)
+    for secret in keys:
+        expected = _mac(secret, _REQUEST_LABEL, about)
         if any(_same(proof, expected) for proof in proofs):
             return VerifiedRequest(about, secret)
     return None

@@ -227,7 +227,7 @@ class _Assessment(
     """Sidecars before version 0.5.0 send neither this nor the following fields."""
     waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
     at_risk: _Ids = []
-    covering: _Keys = []
+    inhibiting: _Keys = []
     """Sidecars before version 0.6.0 send neither this nor the following field."""
     outage_age: _Age | None = None
     restart_time: _Age | None = None
@@ -432,42 +432,44 @@ def _ids_in(problem: _Problem | UnverifiedProblem) -> tuple[str, ...]:
     return *problem.members, *problem.sidecars, *problem.missing
 
 
-def _encode_assessment(known: Assessment, reporter: str) -> _Assessment:
+def _encode_assessment(assessment: Assessment, reporter: str) -> _Assessment:
     return _Assessment(
-        leader=known.leader,
-        voters=[_Voter(**asdict(voter)) for voter in known.voters if is_text(voter.peer, _MAX_ID)][
+        leader=assessment.leader,
+        voters=[_Voter(**asdict(voter)) for voter in assessment.voters if is_text(voter.peer, _MAX_ID)][
             :MAX_ENTRIES
         ],
-        confirming=list(known.confirming[:MAX_ENTRIES]),
-        abstains=list(known.abstains),
-        disabled=list(known.disabled),
-        overrides=[_Override(**asdict(override)) for override in known.overrides[:MAX_ENTRIES]],
-        reserved=known.reserved,
-        api_expired=(reporter, Sign.EXPIRED) in known.signs,
-        signs=[(peer, sign) for peer, sign in known.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
-        leaderless=known.leaderless,
-        applies_nothing=known.applies_nothing,
-        cant_tell=list(known.cant_tell),
-        cant_tell_members=[peer for peer in known.cant_tell_members if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
+        confirming=list(assessment.confirming[:MAX_ENTRIES]),
+        abstains=list(assessment.abstains),
+        disabled=list(assessment.disabled),
+        overrides=[_Override(**asdict(override)) for override in assessment.overrides[:MAX_ENTRIES]],
+        reserved=assessment.reserved,
+        api_expired=(reporter, Sign.EXPIRED) in assessment.signs,
+        signs=[(peer, sign) for peer, sign in assessment.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
+        leaderless=assessment.leaderless,
+        applies_nothing=assessment.applies_nothing,
+        cant_tell=list(assessment.cant_tell),
+        cant_tell_members=[peer for peer in assessment.cant_tell_members if is_text(peer, _MAX_ID)][
+            :MAX_ENTRIES
+        ],
         unverified=[
             _Problem(**asdict(problem))
-            for problem in known.unverified[:MAX_ENTRIES]
+            for problem in assessment.unverified[:MAX_ENTRIES]
             if all(is_text(peer, _MAX_ID) for peer in _ids_in(problem))
         ],
-        resolved=list(known.resolved[:MAX_ENTRIES]),
-        restarted=list(known.restarted[:MAX_ENTRIES]),
-        uptime=known.uptime,
+        resolved=list(assessment.resolved[:MAX_ENTRIES]),
+        restarted=list(assessment.restarted[:MAX_ENTRIES]),
+        uptime=assessment.uptime,
         absences=[
-            _Absence(**asdict(row)) for row in known.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
+            _Absence(**asdict(row)) for row in assessment.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
         ],
-        covering=list(known.covering[:MAX_ENTRIES]),
-        outage_age=known.outage_age,
-        restart_time=known.restart_time,
-        expected_voters=known.expected_voters,
-        waiting=list(known.waiting[:MAX_ENTRIES]),
-        departed=[peer for peer in known.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
-        write_probe=_WriteProbe(**asdict(known.write_probe)) if known.write_probe else None,
-        at_risk=[peer for peer in known.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
+        inhibiting=list(assessment.inhibiting[:MAX_ENTRIES]),
+        outage_age=assessment.outage_age,
+        restart_time=assessment.restart_time,
+        expected_voters=assessment.expected_voters,
+        waiting=list(assessment.waiting[:MAX_ENTRIES]),
+        departed=[peer for peer in assessment.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
+        write_probe=_WriteProbe(**asdict(assessment.write_probe)) if assessment.write_probe else None,
+        at_risk=[peer for peer in assessment.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 
 
@@ -480,12 +482,16 @@ def _decode_configuration(received: _Configuration | None) -> Configuration | No
     return Configuration(tuple(Server(**asdict(server)) for server in received.servers), received.index)
 
 
-def _encode_configuration(known: Configuration | None) -> _Configuration | None:
-    if known is None or len(known.servers) > MAX_ENTRIES:
+def _encode_configuration(configuration: Configuration | None) -> _Configuration | None:
+    if configuration is None or len(configuration.servers) > MAX_ENTRIES:
         return None
-    if not all(is_text(server.id, _MAX_ID) and _is_address(server.address) for server in known.servers):
+    if not all(
+        is_text(server.id, _MAX_ID) and _is_address(server.address) for server in configuration.servers
+    ):
         return None
-    return _Configuration([_Server(**asdict(server)) for server in known.servers], known.index)
+    return _Configuration(
+        [_Server(**asdict(server)) for server in configuration.servers], configuration.index
+    )
 
 
 def _decode_roster(received: _Roster | None) -> ReportedRoster | None:
@@ -503,12 +509,12 @@ def _seat_name(name: str) -> str:
     return name if all(map(HOST_NAME.fullmatch, name.split("."))) else "A voter"
 
 
-def _encode_roster(known: ReportedRoster | None) -> _Roster | None:
-    if known is None or known.size > MAX_VOTERS:
+def _encode_roster(roster: ReportedRoster | None) -> _Roster | None:
+    if roster is None or roster.size > MAX_VOTERS:
         return None
-    seats = (seat for seat in known.vacancies[:MAX_VOTERS] if is_text(seat.id, _MAX_ID))
+    seats = (seat for seat in roster.vacancies[:MAX_VOTERS] if is_text(seat.id, _MAX_ID))
     return _Roster(
-        known.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned, seat.failed) for seat in seats]
+        roster.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned, seat.failed) for seat in seats]
     )
 
 

@@ -88,7 +88,7 @@ class Telemetry:
         self._members = members
         self._reports_role = reports_role
         self._inputs = inputs
-        self._known: tuple[str, ...] | None = None
+        self._member_ids: tuple[str, ...] | None = None
         self._ids: dict[Form, dict[str, str | None]] = {form: {} for form in Form}
         """For each form, the id of a member by its name in telemetry. None if two members share a name."""
         self._answers: dict[str, _Answers] = {}
@@ -130,8 +130,8 @@ class Telemetry:
     def timed(self, totals: Mapping[Timer, tuple[int, float]]) -> None:
         """Add samples of timers."""
         for timer, (count, total) in totals.items():
-            known, sum_before = self._timers.get(timer, (0, 0.0))
-            self._timers[timer] = known + count, sum_before + total
+            count_before, sum_before = self._timers.get(timer, (0, 0.0))
+            self._timers[timer] = count_before + count, sum_before + total
 
     def main_loop(self, signs: Signs, at: float) -> None:
         """Add the signs of the main loop in one scrape or packet with Raft metrics."""
@@ -240,14 +240,14 @@ class Telemetry:
             self._role_at, self._contradictions = at, 0
             return
         self._contradictions += count
-        if self._role is Role.UNKNOWN or self._contradictions > len(self._known or ()):
+        if self._role is Role.UNKNOWN or self._contradictions > len(self._member_ids or ()):
             self._set_role(Role.LEADER, at, entered=False)
 
     def _set_role(self, role: Role, at: float, *, entered: bool) -> None:
         self._role, self._role_at, self._entered, self._contradictions = role, at, entered, 0
 
     def _member(self, name: str, form: Form) -> str | None:
-        if self._known is None:
+        if self._member_ids is None:
             self._update_members()
         ids = self._ids[form]
         member = ids.get(name)
@@ -257,9 +257,9 @@ class Telemetry:
 
     def _update_members(self) -> None:
         members = tuple(self._members())
-        if members == self._known:
+        if members == self._member_ids:
             return
-        self._known = members
+        self._member_ids = members
         for form, ids in self._ids.items():
             table = str.maketrans(dict.fromkeys(form.value, "_"))
             ids.clear()

@@ -103,8 +103,8 @@ class Counters:
         self._states = {series: count for series, (_, count) in scrape.states.items()}
 
 
-def _increase(known: Mapping[Series, int], series: Series, count: int) -> int:
-    before = known.get(series, 0)
+def _increase(last_counts: Mapping[Series, int], series: Series, count: int) -> int:
+    before = last_counts.get(series, 0)
     return count if count < before else count - before
 
 

@@ -106,14 +106,16 @@ def increase(before: Mapping[Timer, tuple[int, float]], after: Totals) -> Totals
     """
     grown: Totals = {}
     for timer, (count, total) in after.items():
-        known, sum_before = before.get(timer, (0, 0.0))
-        grown[timer] = (count, total) if count < known else (count - known, max(total - sum_before, 0.0))
+        count_before, sum_before = before.get(timer, (0, 0.0))
+        grown[timer] = (
+            (count, total) if count < count_before else (count - count_before, max(total - sum_before, 0.0))
+        )
     return {timer: each for timer, each in grown.items() if each[0]}
 
 
 def _add(samples: Iterable[tuple[Timer, int, float]]) -> Totals:
     totals: Totals = {}
     for timer, count, value in samples:
-        known, total = totals.get(timer, (0, 0.0))
-        totals[timer] = known + count, total + value / timer.unit
+        count_before, total = totals.get(timer, (0, 0.0))
+        totals[timer] = count_before + count, total + value / timer.unit
     return totals

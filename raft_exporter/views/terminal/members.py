@@ -80,8 +80,10 @@ def _last_index(view: ClusterView) -> int:
 
     The leader's index is preferred even if it is lower, because a follower's can be from a moment later.
     """
-    known = [(each.role is Role.LEADER, each.last_log_index) for each in view.members if each.last_log_index]
-    return max(known, default=(False, 0))[1]
+    indexes = [
+        (each.role is Role.LEADER, each.last_log_index) for each in view.members if each.last_log_index
+    ]
+    return max(indexes, default=(False, 0))[1]
 
 
 def _width(column: str, rows: list[dict[str, Text]]) -> int:

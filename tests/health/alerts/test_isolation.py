@@ -51,7 +51,7 @@ def test_it_says_how_many_must_return(lost, needed, text):
 def test_a_removed_server_cannot_restore_the_quorum():
     sidecars = without(Sidecars(), "n3", seconds=6)
     sidecars.evidence = {node: [Configuration((N1, N2), 2)] for node in ("n1", "n2", "n3")}
-    page = without(sidecars.run(3), "n2", "n3", seconds=8)["n1"].health.published.series[LOST].problem
+    page = without(sidecars.run(3), "n2", "n3", seconds=8)["n1"].health.exported.series[LOST].problem
     assert "n3" not in page.title + page.step
     assert "Before that, n3 left the cluster." in page.text
 
@@ -59,7 +59,7 @@ def test_a_removed_server_cannot_restore_the_quorum():
 def test_each_kind_of_lost_voter_gets_its_own_step():
     sidecars = Sidecars()
     sidecars.stopped = {"n3"}
-    step = without(sidecars, "n2", "n3", seconds=20)["n1"].health.published.series[LOST].problem.step
+    step = without(sidecars, "n2", "n3", seconds=20)["n1"].health.exported.series[LOST].problem.step
     assert step.startswith("Check the service on n2")
     assert "Check power and network of n3" in step
     assert step.endswith("run raft-exporter recovery-plan.")
@@ -68,13 +68,13 @@ def test_each_kind_of_lost_voter_gets_its_own_step():
 def test_the_page_of_an_outage_keeps_its_step_and_awaits_the_election():
     sidecars = without(Sidecars(), "n2", "n3", seconds=6)
     sidecars.dead = set()
-    held = sidecars.run(16)["n1"].health.published.series[LOST]
+    held = sidecars.run(16)["n1"].health.exported.series[LOST]
     assert ("doctor on n2" in held.problem.text, held.problem.step) == (True, LAST_STEP), held.problem.text
-    assert held.last_doubt == sidecars.now < held.at + OUTAGE_HELD
+    assert held.last_doubt == sidecars.now < held.fired_at + OUTAGE_HELD
     assert resolutions(without(sidecars, seconds=8), *LOST) == {
         "Writes work again, after less than a minute. All voters work."
     }
-    assert sidecars["n1"].health.published.series[LOST].weight > held.weight
+    assert sidecars["n1"].health.exported.series[LOST].weight > held.weight
 
 
 @pytest.mark.parametrize(

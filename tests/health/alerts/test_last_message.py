@@ -48,7 +48,7 @@ def without(sidecars, *dead, seconds):
 
 def resolutions(sidecars, check, peer=""):
     running = (story for node, story in sidecars.stories.items() if node not in sidecars.stopped)
-    return {story.health.published.series[check, peer].resolution for story in running}
+    return {story.health.exported.series[check, peer].resolution for story in running}
 
 
 @pytest.mark.slow
@@ -126,8 +126,8 @@ def test_an_outage_is_held_from_the_end_of_the_election():
     sidecars.run(60)
     sidecars.blocked, sidecars.dead, sidecars.leader = {}, {"n1"}, ""
     sidecars.run(5).leader = "n2"
-    series = sidecars.run(5)["n2"].health.published.series["leader_stalled", "n1"]
-    assert series.at < sidecars.now - 5 <= series.held_until - OUTAGE_HELD
+    series = sidecars.run(5)["n2"].health.exported.series["leader_stalled", "n1"]
+    assert series.fired_at < sidecars.now - 5 <= series.held_until - OUTAGE_HELD
 
 
 def test_voters_that_return_without_a_leader_are_no_repair():
@@ -144,7 +144,7 @@ def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
     sidecars.run(32)["n1"].sidecar = SidecarStatus()
     assert (
         sidecars.run(4)["n1"]
-        .health.published.series["reload_failed", "n1"]
+        .health.exported.series["reload_failed", "n1"]
         .resolution.endswith("Writes work. The cluster has 2 of 3 voters.")
     )
 
@@ -185,13 +185,13 @@ def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others(
     sidecars.block("n3", unreachable, reports=True)
     sidecars.run(25)
     sidecars.blocked, sidecars.deaf = {}, set()
-    page = sidecars.run(15)["n1"].health.published.series["quorum_at_risk", ""]
+    page = sidecars.run(15)["n1"].health.exported.series["quorum_at_risk", ""]
     assert page.resolution == "Writes work. All voters work."
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("apart", "tickets"), [(50, []), (200, ["RaftPeerOffline n3"])])
-def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(apart, tickets):
+def test_a_new_sidecar_knows_that_the_page_of_the_others_still_inhibits_a_ticket(apart, tickets):
     sidecars = without(Watched(5), "n2", "n3", seconds=40).restart("n2")
     without(without(sidecars, "n3", seconds=apart), seconds=75)
     for setup in (each for each in SETUPS if each.scrape_interval < 60):
@@ -212,7 +212,7 @@ def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed(blind
     story.run(70.0, StatusLost(), *answers, every=1.0)
     story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
     story.run(80.0, leading(), *answers)
-    assert story.health.published.series["writes_unknown", ""].resolution.startswith(beginning)
+    assert story.health.exported.series["writes_unknown", ""].resolution.startswith(beginning)
 
 
 def test_only_a_leader_that_lasts_proves_the_repair():
@@ -230,7 +230,7 @@ def test_the_repair_of_a_firewall_does_not_raise_the_page_that_still_waits():
     sidecars.run(30)
     sidecars.blocked, sidecars.not_following = {}, set()
     stories = sidecars.run(8).stories.values()
-    assert not any(("quorum_at_risk", "") in story.health.published.series for story in stories)
+    assert not any(("quorum_at_risk", "") in story.health.exported.series for story in stories)
 
 
 def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():
@@ -250,7 +250,7 @@ def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, page
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
     sidecars.run(70).blocked = {}
     sidecars.leader = ""
-    assert ("no_leader", "") in sidecars.run(seconds)["n2"].health.published.series
+    assert ("no_leader", "") in sidecars.run(seconds)["n2"].health.exported.series
     sidecars.leader = "n2"
     assert sidecars.run(70).sent() == ["RaftLeaderStalled n1", *["RaftNoLeader"] * pages_again]
 

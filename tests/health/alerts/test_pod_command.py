@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, Server, Sign, StatusLost
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.covered_tickets import AFTER_TICKET
+from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET
 from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks import CHECKS, quorum

@@ -5,7 +5,7 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.health.alerts.prometheus_series import Published
+from raft_exporter.health.alerts.prometheus_series import ExportedAlerts
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
@@ -23,12 +23,12 @@ def firing(sidecars, scraped=None):
     """Return the problems whose alerts the rules raise if only these sidecars answer."""
     stories = [sidecars[node] for node in scraped or sidecars.stories.keys() - sidecars.stopped]
     best = max(map(sight, stories))
-    found = (each for story in stories for each in story.health.published.series.values())
+    found = (each for story in stories for each in story.health.exported.series.values())
     return {" ".join(each.problem.key).strip() for each in found if each.weight > best}
 
 
 def page(sidecars):
-    return sidecars["n1"].health.published.series["quorum_at_risk", ""].problem
+    return sidecars["n1"].health.exported.series["quorum_at_risk", ""].problem
 
 
 @pytest.mark.slow
@@ -136,7 +136,7 @@ def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars.run(18)["n1"].table.members.add_server_names([replace(N3, name="n3.global")])
-    ticket = sidecars.run(1)["n1"].health.published.series["peer_offline", "n3"].problem
+    ticket = sidecars.run(1)["n1"].health.exported.series["peer_offline", "n3"].problem
     assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
@@ -149,7 +149,7 @@ def test_the_end_of_an_outage_that_a_new_sidecar_sees_does_not_outlast_the_page_
     assert firing(sidecars.run(8)) == {"no_leader"}
     sidecars.leader = "n1"
     assert firing(sidecars.run(3)) == set()
-    assert ("quorum_lost", "") in sidecars["n1"].verdict().vote.covering
+    assert ("quorum_lost", "") in sidecars["n1"].verdict().vote.inhibiting
 
 
 def test_a_short_outage_soon_yields_to_the_page_about_the_voter_that_is_still_down():
@@ -267,7 +267,7 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
 
 @pytest.mark.parametrize(("seen", "published"), [(Witness.FEW_REPORTS, 2), (Witness.NO_MEMBER, 0)])
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
-    sidecars, gauge = Sidecars(), Published()
+    sidecars, gauge = Sidecars(), ExportedAlerts()
     sidecars.dead = {"n3"}
     gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, others=set())
     assert len(gauge.series) == published
@@ -279,5 +279,5 @@ def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, publish
 def test_a_page_is_held_from_the_end_of_its_problem(dead, check, held):
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = dead, "n1" if len(dead) == 1 else ""
-    series = sidecars.run(50)["n1"].health.published.series[check, ""]
+    series = sidecars.run(50)["n1"].health.exported.series[check, ""]
     assert series.held_until == sidecars.now + held

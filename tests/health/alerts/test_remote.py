@@ -18,7 +18,7 @@ def watched(*earlier, is_remote=True, leader="n1", **facts):
     health, state, now = story.health, story.table, story.now
     verdict = health.verdict(state, now)
     status = health.status(state, verdict, health.notices(state, verdict, now), now)
-    return status.doubt.text, {key: each.problem for key, each in health.published.series.items()}
+    return status.doubt.text, {key: each.problem for key, each in health.exported.series.items()}
 
 
 def test_each_text_names_the_cause_and_the_alerts_stay():

@@ -189,10 +189,10 @@ def test_a_node_that_has_rejoined_exports_no_old_ticket_when_it_is_a_target_agai
     running = status(leader="n2"), probe("n2"), probe("n3")
     story.take(Configuration(servers=(N2, N3, N4), index=2))
     story.run(150.0, *running, probe("n4"))
-    assert story.health.published.series["node_removed", "n1"].is_delivered
+    assert story.health.exported.series["node_removed", "n1"].is_delivered
     story.take(Configuration(servers=(N1, N2, N3, N4), index=3))
     story.run(155.0, *running, probe("n4"))
-    assert ("node_removed", "n1") not in story.health.published.series
+    assert ("node_removed", "n1") not in story.health.exported.series
 
 
 @pytest.mark.slow
@@ -810,7 +810,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired, tickets
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
-        assert (("quorum_at_risk", "") in story.health.published.series) is published
+        assert (("quorum_at_risk", "") in story.health.exported.series) is published
     story.run(250.0, *alive, probe("n3"), every=1.0)
     assert story.health.ending(story.now) == []
 

@@ -68,7 +68,7 @@ def test_the_ticket_beside_a_silent_sidecar_names_it_and_ends_at_once(outcome):
     (ticket,) = story.verdict().notifications
     assert "It is the one on n3" in ticket.summary
     story.run(135.0, leading(), *ALL)
-    assert not story.health.published.series
+    assert not story.health.exported.series
 
 
 def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for_a_new_ca():

@@ -16,9 +16,7 @@ class Pausing(Sidecars):
 
 def series(sidecars):
     return {
-        key: each
-        for story in sidecars.stories.values()
-        for key, each in story.health.published.series.items()
+        key: each for story in sidecars.stories.values() for key, each in story.health.exported.series.items()
     }
 
 

@@ -4,7 +4,7 @@ from graphlib import TopologicalSorter
 
 import pytest
 
-from raft_exporter.health.problems.covers import COVERS
+from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES
 from raft_exporter.health.problems.inhibition import main_problem
 
 AT_RISK, LOST = ("quorum_at_risk", ""), ("quorum_lost", "")
@@ -40,7 +40,7 @@ def test_a_resolved_problem_is_its_own_main_problem(resolved):
 
 
 def test_the_table_has_each_pair_once_and_no_cycle():
-    pairs = [(hidden, row.alert) for row in COVERS for hidden in row.hides if hidden != row.alert]
+    pairs = [(hidden, row.alert) for row in INHIBIT_RULES for hidden in row.inhibits if hidden != row.alert]
     assert len(pairs) == len(set(pairs))
     graph = TopologicalSorter()
     for pair in pairs:

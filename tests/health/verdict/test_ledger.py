@@ -233,12 +233,12 @@ def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("is_outage", [True, False], ids=["outage", "earlier absence"])
-def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(is_outage):
+@pytest.mark.parametrize("ends_start_wait", [True, False], ids=["outage", "earlier absence"])
+def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(ends_start_wait):
     sidecars = Sidecars()
-    sidecars.not_following, sidecars.leader = {"n3"}, "" if is_outage else "n1"
+    sidecars.not_following, sidecars.leader = {"n3"}, "" if ends_start_wait else "n1"
     sidecars.run(60).leader = "n1"
-    if not is_outage:
+    if not ends_start_wait:
         sidecars.not_following = set()
         sidecars.run(30).not_following = {"n3"}
     assert ("quorum_at_risk", "") not in sidecars.run(35)["n3"].health.findings.firing
@@ -252,7 +252,7 @@ def test_a_voter_behind_a_firewall_is_not_on_its_way_back_when_only_its_sidecar_
     sidecars.run(20).stopped = set()
     verdict = sidecars.run(1.5)["n1"].verdict()
     assert sidecars["n1"].table.members["n3"].detected.state is State.RECOVERING
-    assert [each.is_mending for each in verdict.problems if each.check.name == "quorum_at_risk"] == [False]
+    assert [each.is_rejoining for each in verdict.problems if each.check.name == "quorum_at_risk"] == [False]
 
 
 def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_the_leader_stays():

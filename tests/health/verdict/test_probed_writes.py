@@ -19,7 +19,7 @@ PAGE = "leader_unresponsive", "n1"
 
 
 def exported(sidecars):
-    return {key for node in sidecars.stories for key in sidecars[node].health.published.series}
+    return {key for node in sidecars.stories for key in sidecars[node].health.exported.series}
 
 
 def writes(sidecars):
@@ -41,7 +41,7 @@ def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
     assert sidecars.view("n2").health.failed_writes == FailedWrites("most servers", 5.5)
     assert exported(sidecars.run(34)) == set()
     assert sidecars.run(1).answers() == {("n1", False, "leader_unresponsive n1")}
-    title = sidecars["n3"].health.published.series[PAGE].problem.title
+    title = sidecars["n3"].health.exported.series[PAGE].problem.title
     assert title == "Writes are blocked. The write probes fail, although n1 is the leader."
 
 
@@ -49,7 +49,7 @@ def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
 def test_the_last_message_has_the_measured_duration():
     sidecars = paged().run(108)
     sidecars.results = {}
-    texts = {story.health.published.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
+    texts = {story.health.exported.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
     assert texts == {"Writes work again, after 2 min 33 s. All voters work."}
 
 

@@ -51,7 +51,7 @@ def closes(peer):
 def exported(story):
     """Return the checks that page if no other sidecar knows more."""
     witness = story.health.witness(story.table, story.verdict())
-    found = story.health.published.series.values()
+    found = story.health.exported.series.values()
     return {
         series.problem.check.name
         for series in found
@@ -395,7 +395,7 @@ def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):
         elect(sidecars, leader, after=3, lasts=2)
     assert sidecars.statuses() == {"critical"}
     assert exported(sidecars["n2"]) == {"no_leader"}
-    assert sidecars["n2"].health.published.series["no_leader", ""].problem.cause.name == "recurring"
+    assert sidecars["n2"].health.exported.series["no_leader", ""].problem.cause.name == "recurring"
     assert sidecars.run(4).statuses() == {"critical"}  # the next pause may still come
 
 

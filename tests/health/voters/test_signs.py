@@ -136,7 +136,7 @@ def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catchi
     sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
     assert agreed(sidecars.run(65))["quorum_at_risk"] == "other_ca"
     for story in sidecars.stories.values():
-        series = story.health.published.series
+        series = story.health.exported.series
         assert [key for key, each in series.items() if each.is_delivered] == [("quorum_at_risk", "")]
 
 
@@ -217,7 +217,7 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
     sidecars = Sidecars(5, writes=True)
     sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
     setattr(sidecars, effect, {"n3"})
-    series = sidecars.run(50)["n1"].health.published.series
+    series = sidecars.run(50)["n1"].health.exported.series
     assert len(series) == 2
     assert [key for key, each in series.items() if each.is_delivered] == [("disk_full", "n3")]
 
@@ -225,7 +225,7 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
 def test_an_expired_certificate_of_the_leader_is_one_page():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(profile=VAULT, api_sign=Sign.EXPIRED)
-    series = sidecars.run(65)["n1"].health.published.series
+    series = sidecars.run(65)["n1"].health.exported.series
     assert {check: each.is_delivered for (check, _), each in series.items()} == {
         "leader_unresponsive": True,
         "certificate_expiring": False,
@@ -342,7 +342,7 @@ def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
         "refused",
         None,
     ]
-    page = story.health.published.series["quorum_at_risk", ""]
+    page = story.health.exported.series["quorum_at_risk", ""]
     assert page.has_ended
     assert page.problem.summary.startswith("n3 is down.")
     assert page.problem.title.endswith("n3 is probably installing a snapshot.")
@@ -388,7 +388,7 @@ def test_no_page_says_that_two_of_three_are_down_and_one_more_may_fail():
     sidecars.run(60).dead, sidecars.leader = {"n2", "n3"}, ""
     for _ in range(20):
         for story in sidecars.run(0.5).stories.values():
-            assert "n3 is down" in story.health.published.series["quorum_at_risk", ""].problem.title
+            assert "n3 is down" in story.health.exported.series["quorum_at_risk", ""].problem.title
 
 
 @examples(

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, ServerOpinion
-from raft_exporter.sources.node_api.adapter import EVERY, OptionalHint
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OptionalHint
 from raft_exporter.sources.node_api.gossip import MEMBERS
 from tests.sources.node_api.fake import asking, denied, returns
 from tests.sources.node_api.test_hashicorp_agent import CONFIGURATION, CONSUL, NOMAD, SELF
@@ -85,13 +85,17 @@ async def test_a_token_of_an_earlier_example_loses_nothing(system, answer):
 
 @pytest.mark.parametrize(
     ("answers", "requests"),
-    [(gossip(NOMAD, ("a", True, {})), 2), (gossip(NOMAD, ("a", False, {})), EVERY), ({MEMBERS: denied()}, 1)],
+    [
+        (gossip(NOMAD, ("a", True, {})), 2),
+        (gossip(NOMAD, ("a", False, {})), FULL_POLL_EVERY),
+        ({MEMBERS: denied()}, 1),
+    ],
     ids=["healthy", "a server has failed", "refused"],
 )
 async def test_the_gossip_is_requested_rarely_while_all_is_well(answers, requests):
     node = NOMAD.node(answers)
     async with asking(node, NOMAD.adapter()) as turns:
-        await turns(2 * EVERY)
+        await turns(2 * FULL_POLL_EVERY)
     assert node.paths().count(MEMBERS) == requests
 
 

@@ -10,7 +10,7 @@ from raft_exporter.cluster.evidence import NodeIdentity, Role, Server, ServerOpi
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
-from raft_exporter.sources.node_api.adapter import EVERY
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.consul import ConsulAdapter
 from raft_exporter.sources.node_api.hashicorp_agent import SETTLED, Agent
@@ -221,15 +221,15 @@ async def test_invalid_or_missing_stats_are_malformed(system):
 async def test_identity_and_members_are_repeated_every_tenth_turn(system):
     node = system.node()
     async with asking(node, system.adapter(), token="s3cret") as turns:
-        lengths = [len((await turns()).evidence) for _ in range(EVERY + 2)]
-    assert lengths == [4, *[1] * (EVERY - 1), 4, 1]
+        lengths = [len((await turns()).evidence) for _ in range(FULL_POLL_EVERY + 2)]
+    assert lengths == [4, *[1] * (FULL_POLL_EVERY - 1), 4, 1]
     assert {headers[system.header] for headers in node.headers} == {"s3cret"}
 
 
 async def test_names_are_requested_every_tenth_turn_and_for_an_unknown_server(system):
     node, requested = system.node(), []
     async with asking(node, system.adapter()) as turns:
-        for number in range(EVERY + 1):
+        for number in range(FULL_POLL_EVERY + 1):
             if number == 5:
                 node.answers |= system.own_with(latest_configuration="[{Suffrage:Staging ID:x Address:h:1}]")
             turn = await turns()
@@ -237,7 +237,7 @@ async def test_names_are_requested_every_tenth_turn_and_for_an_unknown_server(sy
                 requested.append(number)
             if number == 5:
                 assert names(turn) == {"h:1": ""}
-    assert requested == [0, 5, EVERY]
+    assert requested == [0, 5, FULL_POLL_EVERY]
 
 
 def own_name(system):
@@ -251,7 +251,7 @@ async def test_a_server_that_is_alone_and_refuses_the_token_has_started_a_new_cl
     async with asking(node, system.adapter()) as turns:
         own = (await turns()).identity
         node.answers |= NO_TOKEN | {PEERS: returns(system.addresses[:peers]), LEADER: returns(own.address)}
-        turn = await turns(EVERY)
+        turn = await turns(FULL_POLL_EVERY)
     assert (turn.members and len(turn.members.servers), turn.status.leader_id) == (members, own.id)
 
 
@@ -263,7 +263,7 @@ async def test_a_server_that_left_the_gossip_keeps_its_name(system):
             first["Node"] = name
             node.answers[CONFIGURATION] = returns(body)
             assert names(await turns()) == system.all_names() | {system.addresses[0]: expected}
-            await turns(EVERY - 1)
+            await turns(FULL_POLL_EVERY - 1)
 
 
 async def test_a_refused_endpoint_is_not_requested_again_for_some_turns(system, monkeypatch):
@@ -287,12 +287,12 @@ async def test_a_refusal_ends_when_the_server_finds_a_leader(system):
     async with asking(node, adapter) as turns:
         identity = (await turns()).identity
         node.answers |= NO_TOKEN | {LEADER: returns("")}
-        turn = await turns(EVERY)
+        turn = await turns(FULL_POLL_EVERY)
         assert (turn.identity, turn.status.role) == (identity, Role.UNKNOWN)
         node.answers[LEADER] = recorded[LEADER]
         assert (await turns()).status.role is Role.FOLLOWER
         node.answers = recorded
-        for _ in range(EVERY):
+        for _ in range(FULL_POLL_EVERY):
             assert (await turns()).status.term == 2
     assert not adapter.hints
 
@@ -380,7 +380,7 @@ async def test_a_revoked_token_changes_neither_ids_nor_the_heartbeat_timeout(sys
     async with asking(node, system.adapter(NodeConfig(heartbeat_timeout=CONFIGURED))) as turns:
         before = (await turns()).identity
         node.answers |= NO_TOKEN
-        later = [await turns() for _ in range(EVERY)]
+        later = [await turns() for _ in range(FULL_POLL_EVERY)]
     assert [each for turn in later for each in (turn.identity, turn.members) if each] == [before]
     assert later[-1].status.role is Role.FOLLOWER
 
@@ -493,7 +493,7 @@ async def test_without_the_configuration_only_the_names_are_missing(system, answ
 async def test_a_configuration_without_an_answer_costs_no_turn(system):
     """A restarted Consul server answers only after its first contact with a leader."""
     adapter, api = system.adapter(), Direct({SELF: system.own()}, HASTE)
-    for _ in range(EVERY + 1):
+    for _ in range(FULL_POLL_EVERY + 1):
         assert (await ask(adapter, api)).status.term == 2
     assert not adapter.hints
 

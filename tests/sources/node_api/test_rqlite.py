@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.adapter import EVERY
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY
 from raft_exporter.sources.node_api.rqlite import RqliteAdapter
 from tests.sources.node_api.bodies import RQLITE, captured, rqlite_status
 from tests.sources.node_api.fake import (
@@ -61,9 +61,9 @@ async def test_every_recorded_state_is_read(recorded, own, role, leader, term):
 async def test_only_status_is_requested():
     node = Node({"/status": store()})
     async with asking(node, RqliteAdapter()) as turns:
-        lengths = [len((await turns()).evidence) for _ in range(EVERY + 1)]
+        lengths = [len((await turns()).evidence) for _ in range(FULL_POLL_EVERY + 1)]
     assert set(node.paths()) == {"/status"}
-    assert lengths == [4, *[1] * (EVERY - 1), 4]
+    assert lengths == [4, *[1] * (FULL_POLL_EVERY - 1), 4]
 
 
 @pytest.mark.parametrize("opened", [True, {}, None], ids=["before 8.21.3", "since 8.21.3", "missing"])

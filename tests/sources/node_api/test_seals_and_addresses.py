@@ -9,7 +9,7 @@ from raft_exporter.config.schema import LoginConfig, NodeConfig
 from raft_exporter.runtime.errors import SealedError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api import vault as vault_adapter
-from raft_exporter.sources.node_api.adapter import EVERY, PROMOTIONS, OptionalHint, Product
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, PROMOTIONS, OptionalHint, Product
 from raft_exporter.sources.node_api.gossip import MEMBERS
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.vault import VaultAdapter
@@ -112,7 +112,7 @@ async def test_a_server_reports_its_settings_for_snapshots(system):
 async def test_a_consul_that_ignores_the_filter_is_rarely_asked_for_many_clients(clients, requests):
     node = CONSUL.node(gossip(CONSUL, *((f"c{each}", True, {"port": ""}) for each in range(clients))))
     async with asking(node, CONSUL.adapter()) as turns:
-        await turns(4 * EVERY)
+        await turns(4 * FULL_POLL_EVERY)
     assert node.paths().count(MEMBERS) == requests
 
 

@@ -21,7 +21,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.adapter import EVERY
+from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY
 from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, Terms, read_metrics
@@ -438,7 +438,7 @@ async def test_an_invalid_token_differs_from_a_missing_permission(answer, refuse
         await turns()
         assert ("token is invalid" in adapter.refused_token) is refused
         server.answers[VaultAdapter.whoami_path] = redirect  # the leader is lost, so no node can tell
-        await turns(EVERY)
+        await turns(FULL_POLL_EVERY)
         assert ("token is invalid" in adapter.refused_token) is refused
     await turn(standby(), adapter)
     assert adapter.refused_token == ""

@@ -136,7 +136,7 @@ async def test_a_configuration_change_only_reconnects_sidecars_with_a_new_url(n1
 async def test_reports_can_be_disabled_and_enabled(n1):
     for enabled in (True, False, True):
         n1.apply(ReportsConfig(enabled=enabled, url="http://{host}:1"))
-        assert n1.peers.known() == ({"n2": True, "n3": True} if enabled else {})
+        assert n1.peers.with_address() == ({"n2": True, "n3": True} if enabled else {})
         assert n1.peers.urls() == {f"n{each}": f"http://127.0.0.{each}:1" for each in (1, 2, 3)}
 
 

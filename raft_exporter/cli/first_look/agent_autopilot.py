@@ -15,7 +15,7 @@ from urllib.parse import urlencode
 from msgspec import Struct, field
 from msgspec.json import Decoder
 
-from raft_exporter.cli.first_look.account import NO_LEADER, Account, ListedServer
+from raft_exporter.cli.first_look.autopilot_state import NO_LEADER, AutopilotState, ListedServer
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import decode, read, successful
 from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, reports_unhealthy
@@ -52,18 +52,22 @@ _SERVERS: Final = Decoder(_Servers)
 _PEERS: Final[Decoder[list[Id] | None]] = Decoder(list[Id] | None)
 
 
-async def autopilot_account(api: Api, region: str) -> Account:
+async def read_autopilot(api: Api, region: str) -> AutopilotState:
     """Return the autopilot state. ``region`` is the Nomad region, or empty. NodeError if a request fails."""
     # Ask for the leader first: without one, the request to the autopilot takes up to eight seconds.
     if (await api.get(_in_region(LEADER, region))).body.strip() == b'""':
-        return Account(fault=NO_LEADER)
+        return AutopilotState(fault=NO_LEADER)
     answer = await api.get(_in_region(AUTOPILOT, region))
     if answer.status == HTTPStatus.INTERNAL_SERVER_ERROR:
         if b"No cluster leader" in answer.body:
-            return Account(fault=NO_LEADER)
+            return AutopilotState(fault=NO_LEADER)
         if b"No path to region" in answer.body:
-            return Account(fault="the server knows no running server in the region that NOMAD_REGION names")
-        return Account(fault="the server answers with status 500, as it does when it can't reach the leader")
+            return AutopilotState(
+                fault="the server knows no running server in the region that NOMAD_REGION names"
+            )
+        return AutopilotState(
+            fault="the server answers with status 500, as it does when it can't reach the leader"
+        )
     state = decode(
         AUTOPILOT, answer if reports_unhealthy(answer) else successful(AUTOPILOT, answer), _SERVERS
     )
@@ -79,7 +83,9 @@ async def autopilot_account(api: Api, region: str) -> Account:
         )
         for each in state.servers or ()
     ]
-    return Account(members, state.failure_tolerance, "" if members else "the autopilot lists no members")
+    return AutopilotState(
+        members, state.failure_tolerance, "" if members else "the autopilot lists no members"
+    )
 
 
 async def configured_members(api: Api, region: str) -> list[ListedServer]:

@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.json import Decoder
 
-from raft_exporter.cli.first_look.account import NO_LEADER, Account, ListedServer
+from raft_exporter.cli.first_look.autopilot_state import NO_LEADER, AutopilotState, ListedServer
 from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.names import short_names
 from raft_exporter.sources.node_api.adapter import decode, successful
@@ -38,14 +38,14 @@ class _Answer(Struct, frozen=True):
 _ANSWER: Final = Decoder(_Answer)
 
 
-async def autopilot_account(api: Api) -> Account:
+async def read_autopilot(api: Api) -> AutopilotState:
     """Return the autopilot state. NodeError if the request fails."""
     answer = await api.get(AUTOPILOT)
     if finds_no_active(answer):
-        return Account(fault=NO_LEADER)
+        return AutopilotState(fault=NO_LEADER)
     state = decode(AUTOPILOT, successful(AUTOPILOT, answer), _ANSWER).data
     if state is None or not state.servers:
-        return Account(fault="the autopilot is turned off, or is still starting")
+        return AutopilotState(fault="the autopilot is turned off, or is still starting")
     servers = state.servers.values()
     names = short_names([Server(each.id, each.address) for each in servers], (), {})
     members = [
@@ -60,4 +60,4 @@ async def autopilot_account(api: Api) -> Account:
         )
         for each in servers
     ]
-    return Account(members, state.failure_tolerance)
+    return AutopilotState(members, state.failure_tolerance)

@@ -1,8 +1,7 @@
 """The table of which alert inhibits which, so that one incident sends one notification.
 
 Three things are made from it: Alertmanager's inhibit rules, the label ``raft_part_of``, and the sidecar's own
-decisions about which series to export and for how long. In the names of this package, an alert that inhibits
-another one "covers" it.
+decisions about which series to export and for how long.
 """
 
 from __future__ import annotations
@@ -26,14 +25,14 @@ class Reach(Enum):
     """
 
 
-class Cover(NamedTuple):
-    """One inhibit rule: while ``alert`` fires, the alerts in ``hides`` send no notification."""
+class InhibitRule(NamedTuple):
+    """One inhibit rule: while ``alert`` fires, the alerts in ``inhibits`` send no notification."""
 
     alert: str
     reach: Reach
-    hides: tuple[str, ...]
+    inhibits: tuple[str, ...]
     are_parts: bool = False
-    """Whether the alerts in ``hides`` are "parts": consequences or milder forms of ``alert``.
+    """Whether the alerts in ``inhibits`` are "parts": consequences or milder forms of ``alert``.
 
     A sidecar does not export a new part at all. Other inhibited alerts fire, and only Alertmanager holds them
     back.
@@ -55,7 +54,7 @@ _OF_SIDECAR: Final = "RaftSourceDown", "RaftExporterDown"
 _BLIND: Final = "RaftTokenRefused", "RaftStateUnknown"
 
 _PARTS: Final = (
-    Cover(
+    InhibitRule(
         "RaftQuorumLost",
         Reach.CLUSTER,
         (
@@ -63,35 +62,35 @@ _PARTS: Final = (
             *("RaftLeaderDeposed", "RaftApplyStalled", "RaftCommitStalled", *_ABSENCE),
         ),
     ),
-    Cover("RaftNoLeader", Reach.CLUSTER, ("RaftCommitStalled", "RaftLeaderChurn")),
-    Cover(
+    InhibitRule("RaftNoLeader", Reach.CLUSTER, ("RaftCommitStalled", "RaftLeaderChurn")),
+    InhibitRule(
         "RaftLeaderStalled",
         Reach.CLUSTER,
         ("RaftQuorumAtRisk", "RaftLeaderUnresponsive", "RaftCommitStalled", "RaftNodeStalled", *_BEHIND),
     ),
-    Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftCommitStalled", "RaftPartialPartition")),
-    Cover(
+    InhibitRule("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftCommitStalled", "RaftPartialPartition")),
+    InhibitRule(
         "RaftTwoClusters",
         Reach.SAME_MEMBER,
         ("RaftPeerOffline", "RaftPartialPartition", *_BEHIND, "RaftTokenRefused"),
     ),
-    Cover("RaftPeerFlapping", Reach.SAME_MEMBER, ("RaftPeerOffline", "RaftSourceDown")),
-    Cover(
+    InhibitRule("RaftPeerFlapping", Reach.SAME_MEMBER, ("RaftPeerOffline", "RaftSourceDown")),
+    InhibitRule(
         "RaftPeerOffline",
         Reach.SAME_MEMBER,
         ("RaftNodeStalled", "RaftPartialPartition", *_BEHIND, "RaftTermRunaway", "RaftSourceDown"),
     ),
-    Cover("RaftNodeStalled", Reach.SAME_MEMBER, ("RaftPartialPartition", *_BEHIND, "RaftSourceDown")),
-    Cover("RaftPartialPartition", Reach.SAME_MEMBER, ("RaftSourceDown",)),
-    Cover("RaftReplicationStalled", Reach.SAME_MEMBER, ("RaftFollowerLagging",)),
-    Cover("RaftDiskFull", Reach.SAME_MEMBER, ("RaftDiskFullSoon",)),
+    InhibitRule("RaftNodeStalled", Reach.SAME_MEMBER, ("RaftPartialPartition", *_BEHIND, "RaftSourceDown")),
+    InhibitRule("RaftPartialPartition", Reach.SAME_MEMBER, ("RaftSourceDown",)),
+    InhibitRule("RaftReplicationStalled", Reach.SAME_MEMBER, ("RaftFollowerLagging",)),
+    InhibitRule("RaftDiskFull", Reach.SAME_MEMBER, ("RaftDiskFullSoon",)),
 )
 
-COVERS: Final = (
+INHIBIT_RULES: Final = (
     *(row._replace(are_parts=True) for row in _PARTS),
     # This row includes the token alerts, because a server without a leader can neither check nor renew a
     # token.
-    Cover(
+    InhibitRule(
         "RaftQuorumLost",
         Reach.CLUSTER,
         (
@@ -99,56 +98,56 @@ COVERS: Final = (
             *(*_BLIND, "RaftTokenExpiring", "RaftLeaderChurn", "RaftCommitSlow", "RaftStaleLeader"),
         ),
     ),
-    Cover("RaftQuorumLost", Reach.MISSING_VOTERS, ("RaftCertificateExpiring",)),
-    Cover(
+    InhibitRule("RaftQuorumLost", Reach.MISSING_VOTERS, ("RaftCertificateExpiring",)),
+    InhibitRule(
         "RaftNoLeader",
         Reach.CLUSTER,
         ("RaftLeaderUnresponsive", "RaftQuorumAtRisk", *_OF_MISSING_VOTER, *_OF_SIDECAR, "RaftStateUnknown"),
     ),
     # The step for a stalled leader is to kill it, and the election that follows can be slow.
-    Cover("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
+    InhibitRule("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
     # A stalled leader's API can hang too. That raises RaftSourceDown, which RaftLeaderUnresponsive normally
     # inhibits. But RaftLeaderUnresponsive is a part of RaftLeaderStalled, and so does not fire.
-    Cover("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
+    InhibitRule("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
-    Cover("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
-    Cover("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
+    InhibitRule("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
+    InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
     # With two clusters, an operator who follows the advice of the inhibited alerts can destroy the only copy
     # of some writes.
-    Cover("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
-    Cover("RaftTwoClusters", Reach.SAME_MEMBER, ("RaftStaleLeader",)),
+    InhibitRule("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
+    InhibitRule("RaftTwoClusters", Reach.SAME_MEMBER, ("RaftStaleLeader",)),
     # A RaftSplitBrain without the label ``term`` means that each server is alone in a cluster of its own.
-    Cover(
+    InhibitRule(
         "RaftSplitBrain",
         Reach.CLUSTER,
         ("RaftQuorumAtRisk", "RaftTooManyReporters", "RaftVotersMissing", *_BLIND, "RaftWritesUnknown"),
         source_matcher='term = ""',
     ),
-    Cover("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
-    Cover("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
+    InhibitRule("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
+    InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
     # This row inhibits only the sidecar alerts that name no member. If such an alert names a member, the
     # ticket about that member inhibits it.
-    Cover("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
+    InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
     # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
     # names them inhibits the page that does not.
-    Cover(
+    InhibitRule(
         "RaftQuorumAtRisk",
         Reach.CLUSTER,
         ("RaftQuorumAtRisk",),
         source_matcher='missing =~ ".+"',
         target_matcher='missing = ""',
     ),
-    Cover("RaftWritesUnknown", Reach.CLUSTER, ("RaftSourceDown", *_BLIND)),
-    Cover("RaftNoReporters", Reach.CLUSTER, ("RaftExporterDown",)),
-    Cover("RaftPeerOffline", Reach.CLUSTER, ("RaftVotersMissing",)),
-    Cover(
+    InhibitRule("RaftWritesUnknown", Reach.CLUSTER, ("RaftSourceDown", *_BLIND)),
+    InhibitRule("RaftNoReporters", Reach.CLUSTER, ("RaftExporterDown",)),
+    InhibitRule("RaftPeerOffline", Reach.CLUSTER, ("RaftVotersMissing",)),
+    InhibitRule(
         "RaftPeerOffline",
         Reach.SAME_MEMBER,
         ("RaftNodeIsolated", "RaftReportersDisagree", "RaftExporterDown"),
     ),
-    Cover("RaftPeerFlapping", Reach.SAME_MEMBER, ("RaftExporterDown",)),
-    Cover("RaftNodeStalled", Reach.SAME_MEMBER, ("RaftReportersDisagree", "RaftExporterDown")),
-    Cover("RaftPartialPartition", Reach.SAME_MEMBER, _BEHIND),
-    Cover("RaftReplicationStalled", Reach.SAME_MEMBER, _OF_SIDECAR),
-    Cover("RaftDiskFull", Reach.SAME_MEMBER, ("RaftPeerOffline", "RaftPeerFlapping", *_BEHIND)),
+    InhibitRule("RaftPeerFlapping", Reach.SAME_MEMBER, ("RaftExporterDown",)),
+    InhibitRule("RaftNodeStalled", Reach.SAME_MEMBER, ("RaftReportersDisagree", "RaftExporterDown")),
+    InhibitRule("RaftPartialPartition", Reach.SAME_MEMBER, _BEHIND),
+    InhibitRule("RaftReplicationStalled", Reach.SAME_MEMBER, _OF_SIDECAR),
+    InhibitRule("RaftDiskFull", Reach.SAME_MEMBER, ("RaftPeerOffline", "RaftPeerFlapping", *_BEHIND)),
 )

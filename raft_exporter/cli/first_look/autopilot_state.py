@@ -20,7 +20,7 @@ class ListedServer(NamedTuple):
     version: str | None = None
 
 
-class Account(NamedTuple):
+class AutopilotState(NamedTuple):
     """The autopilot state: the members and the failure tolerance, as the autopilot reports them.
 
     If the autopilot has not reported them, ``fault`` says why. ``members`` then comes from one server's Raft
