@@ -199,7 +199,8 @@ class Facts:
         stale = self._now - e.last_refusal_at >= t.suspect_after + t.refusal_span / 2
         # An old refusal stops counting if it was never confirmed, or if the member may have returned
         # unnoticed: this node is isolated, another sidecar has had contact since, or this one was paused.
-        if stale and (not confirmed or e.isolated or max(e.reported_at, e.armed_at) > e.last_refusal_at):
+        may_have_returned = e.isolated or max(e.reported_at, e.armed_at) > e.last_refusal_at
+        if stale and (may_have_returned or not confirmed):
             return PortState.UNKNOWN
         return PortState.CLOSED if confirmed else PortState.REFUSES
 

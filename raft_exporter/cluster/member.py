@@ -575,11 +575,11 @@ class Member:
             main_loop_at = evidence.main_loop_at
         other_process = evidence.bad_answers and evidence.path_proven
         failed = evidence.unanswered or other_process or evidence.refusals or self._awaits(heartbeats)
-        if (
-            not (failed or self._is_own_fault)
-            and now - max(heard_at, main_loop_at) >= thresholds.suspect_after
-        ):
+        has_contact = now - max(heard_at, main_loop_at) < thresholds.suspect_after
+        if not (has_contact or failed or self._is_own_fault):
             return None
+        is_frozen = self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT
+        ignores_probe = evidence.asks_main_loop and probe_unanswered(evidence, thresholds)
         # Report only the refusals that this sidecar's own failure detector counts (Facts.port). The other
         # refusals may come from a port that is not the member's.
         reliable = evidence.is_own_port or now - heard_at >= thresholds.suspect_after
@@ -591,9 +591,7 @@ class Member:
             refusals=evidence.refusals if reliable else 0,
             refused_for=evidence.last_refusal_at - evidence.first_refusal_at if evidence.refusals else 0.0,
             host=age(host_at, now),
-            unanswered=evidence.main_loop_stopped
-            or (self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT)
-            or (evidence.asks_main_loop and probe_unanswered(evidence, thresholds)),
+            unanswered=evidence.main_loop_stopped or is_frozen or ignores_probe,
             unconnected=self.unconnected_for(thresholds, now),
             never_connected=self.never_connected,
             port_answered=self.port_answered,

@@ -160,11 +160,9 @@ class Members(dict[str, Member]):
             elif not member.removed:
                 self.changes.append(Transition(member.server, member.detected, None, name=self.names[peer]))
                 failed = member.has_failed(thresholds, now)
-                stays = (
-                    (failed or self._was_cut_off(member, wanted))
-                    if recovered
-                    else (failed and peer not in left)
-                )
+                was_left_out = recovered and (failed or self._was_cut_off(member, wanted))
+                was_removed_as_dead = failed and peer not in left
+                stays = was_left_out or was_removed_as_dead
                 if stays and member.is_voter and peer != own:
                     member.removed, member.abandoned = True, recovered
                 else:

@@ -29,7 +29,8 @@ def term(state: ClusterState, member: Member, at: float) -> int | None:
     leader = state.members.get(state.node.leader_id)
     # A follower has its leader's term. A lower one comes from a telemetry gauge that is not up to date.
     follows = member is state.own and state.node.role is Role.FOLLOWER
-    return None if follows and leader and (leader.term or 0) > member.term else member.term
+    is_below_leader = leader is not None and (leader.term or 0) > member.term
+    return None if follows and is_below_leader else member.term
 
 
 def last_log_index(member: Member, at: float) -> int | None:

@@ -304,9 +304,11 @@ def _has_stopped(inputs: CheckInput, peer: str) -> bool:
     if _is_out(inputs, peer):
         return not (peer in state.members and state.members[peer].hangs)
     member, voter = state.members[peer], inputs.voters.get(peer)
-    has_failed = member.failed_since(inputs.now - state.thresholds.suspect_after)
     works = voter is not None and voter.takes_part
-    return (has_failed or member.detected.state is State.OFFLINE) and not (member.hangs or works)
+    if member.hangs or works:
+        return False
+    has_just_failed = member.failed_since(inputs.now - state.thresholds.suspect_after)
+    return has_just_failed or member.detected.state is State.OFFLINE
 
 
 def _may_wait(inputs: CheckInput, peer: str) -> bool:

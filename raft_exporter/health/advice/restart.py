@@ -160,9 +160,8 @@ class _Restart:
 
         The restart is still refused, because the full disk proves nothing about the quorum.
         """
-        if (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(
-            self.state, self.now
-        ) and not self.verdict.writes:
+        had_full_disk = (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(self.state, self.now)
+        if had_full_disk and not self.verdict.writes:
             about = TemplateContext.of(
                 self.state.members, self.state.name_of, self.health.sidecar, [self.peer]
             )
@@ -193,24 +192,31 @@ class _Restart:
         if self._first is not None:
             yield f"{self._worded(self._first).summary} Restart it first."
         waiting = self.health.maintenance.waiting(self.state, self.now)
-        has_turn = (
-            not self._why_not_reserved() if self.health.sidecar.uses_reports else waiting[:1] == [self.peer]
-        )
+        if self._is_next(waiting):
+            return
         for other in waiting:
-            if other != self.peer and not has_turn:
+            if other != self.peer:
                 override = self.state.overrides.get(other)
                 what = f"({override.state}): {override.reason}" if override else "at another sidecar"
                 yield f"{self.state.name_of(other)} has an override {what}."
+
+    def _is_next(self, waiting: Sequence[str]) -> bool:
+        """Return whether ``peer`` has the next restart among the members that are ``waiting`` for one.
+
+        Without reports, nothing can be reserved, so the first member in this sidecar's own queue is next.
+        """
+        if self.health.sidecar.uses_reports:
+            return not self._why_not_reserved()
+        return bool(waiting) and waiting[0] == self.peer
 
     def _seal(self) -> Iterator[str]:
         """Yield a reason if auto-unseal fails or can't be checked: a restarted server may stay sealed."""
         problems = (*self.verdict.problems, *self.verdict.pending)
         if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
             yield f"{self._worded(failing).summary} A server that restarts can't unseal."
-        elif (
-            self.health.sidecar.auto_unseal
-            and LEADERS_REPORT in self.health.findings.cant_tell.missing_sources
-        ):
+            return
+        lacks_leaders_report = LEADERS_REPORT in self.health.findings.cant_tell.missing_sources
+        if self.health.sidecar.auto_unseal and lacks_leaders_report:
             yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
 
     def _snapshot(self) -> str:
@@ -227,23 +233,31 @@ class _Restart:
         return ""
 
     def _is_catching_up(self) -> bool:
+        """Return whether ``peer`` has returned or joined, and can't confirm writes yet."""
         member, voter = self.state.members[self.peer], self.verdict.voters.get(self.peer)
         if voter is not None:
-            return (
-                member.is_voter and voter.standing is Standing.LOST and voter.absence is Absence.CATCHING_UP
-            )
-        reason, is_returning = member.detected.reason, self.peer in self.health.log.returning
-        return reason is Reason.INSTALLING_SNAPSHOT or (is_returning and reason is Reason.MAIN_LOOP_SILENT)
+            is_lost = member.is_voter and voter.standing is Standing.LOST
+            return is_lost and voter.absence is Absence.CATCHING_UP
+        # A non-voter has no standing, so its state decides. A main loop is silent while it restores a
+        # snapshot.
+        reason = member.detected.reason
+        if reason is Reason.INSTALLING_SNAPSHOT:
+            return True
+        return self.peer in self.health.log.returning and reason is Reason.MAIN_LOOP_SILENT
 
     def _is_unused(self) -> bool:
         """Return whether ``peer`` is proven to be lost already, so that its restart can't harm the quorum."""
-        verdict = self.verdict
-        voter, vote = verdict.voters[self.peer], verdict.vote
+        voter, vote = self.verdict.voters[self.peer], self.verdict.vote
+        if voter.standing is not Standing.LOST or voter.absence is Absence.RECOVERING:
+            return False
+        if vote.is_down(self.peer):
+            return True  # its own sidecar confirms that
         # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
-        is_known = verdict.inferred_writes is not None
-        is_settled = (is_known and not self._may_be_firewalled()) or vote.is_down(self.peer)
-        is_lost = voter.standing is Standing.LOST and voter.absence is not Absence.RECOVERING
-        return is_lost and is_settled and vote.is_proven_lost(self.peer)
+        if self.verdict.inferred_writes is None:
+            return False
+        if self._may_be_firewalled():
+            return False
+        return vote.is_proven_lost(self.peer)
 
     def _may_be_firewalled(self) -> bool:
         """Return whether ``peer`` looks dead, but may be working behind a firewall.
@@ -253,9 +267,11 @@ class _Restart:
         """
         state, leader = self.state, self.verdict.leader
         looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
-        was_led = self.now - state.node.leader_since < state.thresholds.no_leader_after
-        is_led = was_led if leader is None else leader != self.peer
-        return looks_dead and is_led and self.verdict.writes is False
+        if not looks_dead or self.verdict.writes is not False:
+            return False
+        if leader is not None:
+            return leader != self.peer
+        return self.now - state.node.leader_since < state.thresholds.no_leader_after
 
     def _cluster_needs_it(self) -> Iterator[str]:
         """Yield the reasons why the cluster can't do without the voter ``peer``.
@@ -280,11 +296,7 @@ class _Restart:
     def _forbidding_problem(self) -> Iterator[str]:
         """Yield a problem elsewhere that forbids the restart, or the fact that the write probes fail."""
         for problem in self.verdict.problems:
-            is_unverified = problem.phase is Phase.UNVERIFIED
-            blocks_writes = (
-                problem.check.blocks_writes(problem.cause) if is_unverified else problem.blocks_writes
-            )
-            if problem.peer != self.peer and (problem.restart is Restart.NO_OTHER or blocks_writes):
+            if problem.peer != self.peer and _forbids_other_restarts(problem):
                 yield self._worded(problem).summary
                 return
         if self.verdict.probes.fail and self.peer != self.verdict.leader:
@@ -298,18 +310,16 @@ class _Restart:
         state = self.state
         doubts = {other: text for other in self._others if (text := self._doubt(other))}
         counting = [other for other in self._others if other not in doubts]
-        # Clusters of five or more voters must still be able to lose one more.
-        needed = quorum.quorum + (quorum.voters >= 5 and keeps_reserve)
-        if len(counting) < needed:
-            yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
-            lost = (
-                "the cluster has no quorum"
-                if len(counting) < quorum.quorum
-                else "one more failure stops writes"
-            )
-            yield f"While {state.name_of(self.peer)} restarts, {lost}."
-        else:
+        needs_spare = keeps_reserve and quorum.voters >= 5
+        needed = quorum.quorum + 1 if needs_spare else quorum.quorum
+        if len(counting) >= needed:
             yield from self._missing_proof(counting, needed, quorum.quorum)
+            return
+        yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
+        if len(counting) < quorum.quorum:
+            yield f"While {state.name_of(self.peer)} restarts, the cluster has no quorum."
+        else:
+            yield f"While {state.name_of(self.peer)} restarts, one more failure stops writes."
 
     def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
         """Yield a reason if the ``counting`` voters are not proven to be caught up, and to reach each other.
@@ -353,14 +363,14 @@ class _Restart:
             return self._unprobed_links()
         if self.health.sidecar.uses_reports:
             return ""
+        if not state.members[self.peer].is_voter:
+            return ""
+        if state.node.id in others:
+            return ""  # this sidecar probes the links from its own node, which stays
         keep_up = all(
             participation.stores_entries(state.members[other], self.health.log, self.now) for other in others
         )
-        if (
-            not state.members[self.peer].is_voter
-            or state.node.id in others
-            or (keep_up and self.verdict.leader in others)
-        ):
+        if keep_up and self.verdict.leader in others:
             return ""
         return f"Reports are turned off, so this assumes that {state.names_of(others)} can reach each other."
 
@@ -388,10 +398,19 @@ class _Restart:
             return "has not answered the last probe"
         if evidence.portless and member.has_silent_sidecar:
             return "has no port to probe, and its sidecar does not answer"
-        cut_off = {voter for voter in self.verdict.vote.cannot_connect(other) if voters[voter].takes_part} - {
-            self.peer
-        }
+        remaining = self.verdict.vote.cannot_connect(other) - {self.peer}
+        cut_off = {voter for voter in remaining if voters[voter].takes_part}
         return f"is unreachable from {self.state.names_of(cut_off)}" if cut_off else ""
+
+
+def _forbids_other_restarts(problem: Problem) -> bool:
+    """Return whether only the members that a problem is about may restart while it lasts."""
+    if problem.restart is Restart.NO_OTHER:
+        return True
+    # An unverified problem no longer claims that writes are blocked, but they still may be.
+    if problem.phase is Phase.UNVERIFIED:
+        return bool(problem.check.blocks_writes(problem.cause))
+    return bool(problem.blocks_writes)
 
 
 def _with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:

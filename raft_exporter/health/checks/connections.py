@@ -256,9 +256,11 @@ def _failed_connections(inputs: CheckInput) -> Iterator[Finding]:
         # The member is online because its heartbeats arrive, but its host has stopped answering the probes.
         # That matters, because a follower forwards writes to the Raft port of its leader.
         evidence = member.evidence
+        if peer in inputs.failing or member is state.own:
+            continue
+        has_answered_before = evidence.host_at > NEVER
         is_cut = inputs.now - max(evidence.host_at, evidence.armed_at) >= state.thresholds.alone_after
-        is_other = peer not in inputs.failing and member is not state.own
-        if is_cut and is_other and evidence.unanswered and evidence.host_at > NEVER:
+        if has_answered_before and is_cut and evidence.unanswered:
             yield _one_way(inputs, peer)
     # If this node has no leader, it is itself the one behind the firewall, and blames no other member.
     if inputs.leader.exists is not False:

@@ -310,7 +310,9 @@ def _no_commits(inputs: CheckInput) -> Iterator[Finding]:
     ``commit_stalled`` detects this, but only opens a ticket. This finding turns it into a page.
     """
     own = inputs.state.node.id or ""
-    if inputs.commits_nothing and own not in inputs.failing and not (inputs.quorum and inputs.quorum.lost):
+    lacks_quorum = inputs.quorum is not None and inputs.quorum.lost
+    is_explained = own in inputs.failing or lacks_quorum
+    if inputs.commits_nothing and not is_explained:
         yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
 
 

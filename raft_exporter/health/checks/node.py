@@ -401,19 +401,19 @@ _SIDECAR_SILENT: Final = Cause(
 
 def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
     """Return whether the probes leave a member's state unknown, and no other check reports the reason."""
-    member = inputs.state.members[peer]
-    return (
-        member.detected.state is State.UNKNOWN
-        and member.detected.reason in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}
-        and member.is_probed
-        and not member.removed
-        # ``peer_unreachable`` reports the faults in the next three lines.
-        and member.probe_sign is not Sign.UNRESOLVED
-        and peer not in inputs.state.identities.at_loopback
-        and not (peer in inputs.voters and inputs.voters[peer].absence is Absence.NOT_FOLLOWING)
-        # If the member's API is down, the member's own sidecar reports that as ``source_down``.
-        and not _reports_api_down(inputs, peer)
-    )
+    member, voter = inputs.state.members[peer], inputs.voters.get(peer)
+    if member.detected.state is not State.UNKNOWN:
+        return False
+    if member.detected.reason not in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}:
+        return False
+    if member.removed or not member.is_probed:
+        return False
+    # ``peer_unreachable`` reports these three faults.
+    has_wrong_address = member.probe_sign is Sign.UNRESOLVED or peer in inputs.state.identities.at_loopback
+    if has_wrong_address or (voter is not None and voter.absence is Absence.NOT_FOLLOWING):
+        return False
+    # If the member's API is down, the member's own sidecar reports that as ``source_down``.
+    return not _reports_api_down(inputs, peer)
 
 
 def _reports_api_down(inputs: CheckInput, peer: str) -> bool:

@@ -186,7 +186,9 @@ class LogHistory:
         is_online = member.detected.state is State.ONLINE
         if behind is None and is_online:
             behind = self._behind(member, now)  # use the member's last index from before its absence
-        if _installs(member) or (behind or 0.0) > CAUGHT_UP or (is_online and self.has_lost_log(member, now)):
+        lags = (behind or 0.0) > CAUGHT_UP
+        may_be_empty = is_online and self.has_lost_log(member, now)
+        if _installs(member) or lags or may_be_empty:
             self._catching_up.add(member.server.id)
 
     def is_catching_up(self, peer: str) -> bool:

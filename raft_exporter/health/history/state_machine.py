@@ -28,11 +28,8 @@ class ApplyProgress:
             self.stuck_since, self.has_worked, self._last, self._worked_at = None, False, None, now
             return
         pending_before, applied_before = self._last or (pending, applied)
-        works = (
-            not pending
-            or pending < pending_before
-            or (pending == pending_before and applied > applied_before)
-        )
+        keeps_pace = pending == pending_before and applied > applied_before
+        works = not pending or pending < pending_before or keeps_pace
         self.has_worked |= works
         self._last = pending, applied
         self._worked_at = now if works else self._worked_at

@@ -176,7 +176,9 @@ class Findings:
             lasted = inputs.now - since
             # A problem that already fires goes on. A new one must be true right now, and must have outlasted
             # its extra wait too.
-            if (key in fired and lasted >= wait) or (may_fire and lasted >= wait + finding.extra_wait):
+            goes_on = key in fired and lasted >= wait
+            begins = may_fire and lasted >= wait + finding.extra_wait
+            if goes_on or begins:
                 self.firing[key] = _problem(key, finding, Phase.FIRING, since, wait)
             elif check.show_pending:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.extra_wait)

@@ -77,4 +77,6 @@ def _explains(other: Key, problem: Key, missing: Collection[str]) -> bool:
 
 def _row(problem: Key, other: Key) -> InhibitRule | None:
     row = _ROWS.get((problem[0], other[0]))
-    return row if row and (row.reach is not Reach.SAME_MEMBER or problem[1] == other[1]) else None
+    if row and row.reach is Reach.SAME_MEMBER and problem[1] != other[1]:
+        return None
+    return row

@@ -32,14 +32,19 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
         return Ballot.FAILING
     if check.name in assessment.cant_tell or lacks_node_source(received, problem):
         return Ballot.CANT_TELL
-    if check.subject is not Subject.NODE and (
-        report.isolated or any(peer in assessment.cant_tell_members for peer in problem.members)
-    ):
-        return Ballot.CANT_TELL
+    # Any sidecar can judge its own node. For any other problem, it has to see the members.
+    if check.subject is not Subject.NODE:
+        if report.isolated:
+            return Ballot.CANT_TELL
+        if any(peer in assessment.cant_tell_members for peer in problem.members):
+            return Ballot.CANT_TELL
     # Only the leader's sidecar detects this problem, and only through its server. If that server does not
     # even report its role, the sidecar can't tell.
     needs_its_server = check.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
-    return Ballot.CANT_TELL if needs_its_server and not (report.leads or report.follows) else Ballot.PASSING
+    knows_role = report.leads or report.follows
+    if needs_its_server and not knows_role:
+        return Ballot.CANT_TELL
+    return Ballot.PASSING
 
 
 def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:

@@ -238,14 +238,16 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
     whose sidecar found the problem. A claim that no majority works ends as soon as there is a leader.
     """
     check = problem.check
-    if check.ends_with_sidecar or any(peer not in state.members for peer in problem.members):
+    if check.ends_with_sidecar:
+        return True
+    if any(peer not in state.members for peer in problem.members):
         return True
     if check.means_no_majority:
         return vote.leader is not None
-    if check.of_leader and (
-        vote.leader not in {None, problem.leader} or _has_failed(problem.leader, state, voters)
-    ):
-        return True
+    if check.of_leader:
+        has_successor = vote.leader not in {None, problem.leader}
+        if has_successor or _has_failed(problem.leader, state, voters):
+            return True
     is_gone = check.needs_one_sidecar and _are_gone(problem.sidecars, state, voters)
     return is_gone and not _may_outlast_reboot(problem, state, vote)
 

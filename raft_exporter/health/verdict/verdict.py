@@ -201,9 +201,13 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
         return False
     if check.needs_one_sidecar:
         return True
-    if alone or check is WRITES_UNKNOWN or (check is QUORUM_LOST and not (quorum and quorum.lost)):
-        return False
-    return not check.means_no_majority or vote.proves(problem.sidecars)
+    if alone or check is WRITES_UNKNOWN:
+        return False  # only Prometheus can confirm that no other sidecar knows better
+    if check is QUORUM_LOST and not (quorum and quorum.lost):
+        return False  # the agreed standings still leave a majority
+    if check.means_no_majority:
+        return vote.proves(problem.sidecars)
+    return True
 
 
 def _by_phase(problems: Iterable[Problem]) -> tuple[tuple[Problem, ...], tuple[Problem, ...]]:

@@ -91,7 +91,9 @@ class Vote:
         if contact.refused:
             # A sealed server runs, although its Raft port is closed.
             return received.report.sealed
-        return received.at - contact.contact_at < self._state.thresholds.suspect_after or None
+        # Silence proves nothing, because the process may only be frozen.
+        has_answered = received.at - contact.contact_at < self._state.thresholds.suspect_after
+        return True if has_answered else None
 
     def is_down(self, peer: str) -> bool:
         """Return whether a member's own sidecar says that its process is gone, is sealed, or has no data."""
@@ -133,14 +135,18 @@ class Vote:
         A member does not count if its own sidecar says that it does not lead. Of two members with the same
         number of votes, the one with the higher term wins.
         """
-        support: dict[str, list[int]] = defaultdict(list)
+        terms_of: dict[str, list[int]] = defaultdict(list)
         for received in self.credible.values():
             leader, log = received.leader, received.report.log
             denies = leader in self.credible and self.credible[leader].denies_leading
             if leader in self._state.members and not denies:
-                support[leader].append((log and log.term) or 0)
-        ranks = sorted(((len(terms), max(terms)), leader) for leader, terms in support.items())
-        return ranks[-1][1] if ranks and (len(ranks) == 1 or ranks[-1][0] > ranks[-2][0]) else None
+                terms_of[leader].append((log and log.term) or 0)
+        if not terms_of:
+            return None
+        ranks = {leader: (len(terms), max(terms)) for leader, terms in terms_of.items()}
+        best = max(ranks.values())
+        winners = [leader for leader, rank in ranks.items() if rank == best]
+        return winners[0] if len(winners) == 1 else None
 
     def voters(self, own: Mapping[str, Voter]) -> dict[str, Voter]:
         """Return the agreed standing of each voter. ``own`` has the standings as this sidecar sees them.
@@ -165,11 +171,14 @@ class Vote:
         Only the leader has to connect to a voter. So the claim of a follower's sidecar counts only if that
         follower has no leader, or if the leader's sidecar makes the same claim.
         """
+        if self.is_down(peer):
+            return True
         opinions = self._opinions.get(peer, {})
         claims = {reporter for reporter, voter in opinions.items() if voter.standing is Standing.LOST}
-        contradicts = peer in opinions and peer not in claims
+        if peer in opinions and peer not in claims:
+            return False  # the voter's own sidecar contradicts
         proofs = (reporter for reporter in claims if self.recent[reporter].leader in {"", *claims})
-        return self.is_down(peer) or (self.is_in_each_majority(proofs) and not contradicts)
+        return self.is_in_each_majority(proofs)
 
     def proves_no_quorum(self) -> bool:
         """Return whether each possible majority has a voter that is down, or whose sidecar finds no quorum.
@@ -272,15 +281,9 @@ class Vote:
     def _is_agreed(self, problem: Problem, sidecars: set[str], sees_worse: set[str]) -> bool:
         """Return whether the ``sidecars`` that have a problem outnumber those that vote against it.
 
-        If only one sidecar can detect the problem, one is enough. Otherwise, a credible sidecar votes against
-        the problem if its ballot is passing, unless one of these applies:
-
-        - The sidecar is in ``sees_worse``: it reports a worse form of the problem.
-        - It abstains because it lacks a source, and the problem does not claim that no majority works.
-        - The problem is ``no_leader``, and the sidecar's own server is down, so it hears no leader anyway.
-        - It started after the removal of the voter that the problem is about.
+        If only one sidecar can detect the problem, one is enough. The sidecars in ``sees_worse`` report a
+        worse form of the problem, so they do not vote against it.
         """
-        name = problem.check.name
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
         # A ballot depends on the members of the problem. Take them from the reports, and not from this
@@ -288,16 +291,27 @@ class Vote:
         if problem.check.subject is Subject.CLUSTER:
             about = self._missed_by(sidecars) if problem.check.about_voters else []
             problem = replace(problem, members=about)
-        against = sum(
-            reporter not in sidecars
-            and reporter not in sees_worse
-            and ballot(received, problem) is Ballot.PASSING
-            and (problem.check.means_no_majority or name not in received.assessment.abstains)
-            and not (problem.check is NO_LEADER and self.is_down(reporter))
-            and not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
-            for reporter, received in self.credible.items()
-        )
+        others = self.credible.keys() - sidecars - sees_worse
+        against = sum(self._votes_against(reporter, problem, sidecars) for reporter in others)
         return len(sidecars) > against
+
+    def _votes_against(self, reporter: str, problem: Problem, sidecars: set[str]) -> bool:
+        """Return whether the sidecar of ``reporter`` contradicts the ``sidecars`` that have a problem.
+
+        A report without the problem is not enough: its sidecar must have been able to notice the problem.
+        """
+        received, check = self.credible[reporter], problem.check
+        if ballot(received, problem) is not Ballot.PASSING:
+            return False
+        # A sidecar abstains from a check for which it has no source. But any sidecar can see a working
+        # majority, so it still contradicts the claim that there is none.
+        if check.name in received.assessment.abstains and not check.means_no_majority:
+            return False
+        # A server that is down hears no leader anyway, so its sidecar can't know that there is one.
+        if check is NO_LEADER and self.is_down(reporter):
+            return False
+        # A sidecar that started after the autopilot removed a dead voter has never known that voter.
+        return not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
 
     def _agreed(self, problem: Problem, phase: Phase, sidecars: set[str]) -> Problem:
         """Return a problem with its phase, and with the fields that the vote adds."""
@@ -363,6 +377,7 @@ class Vote:
             cause = DEPARTED
         elif cause and cause.name == UNNAMED_LINK.name and len(members) <= 1:
             cause = UNNAMED_LINK
+        abandoned = (self._state.members[member].abandoned for member in members)
         return Problem(
             check=check,
             peer=peer,
@@ -370,8 +385,7 @@ class Vote:
             raise_after=check.raise_after(self._state.thresholds),
             cause=cause,
             members=members,
-            abandoned=bool(check.abandoned_step)
-            and any(self._state.members[member].abandoned for member in members),
+            abandoned=bool(check.abandoned_step) and any(abandoned),
         )
 
     def _miss_former_member(self, sidecars: Iterable[str]) -> bool:
@@ -428,8 +442,13 @@ class Vote:
         """
         if check.subject is Subject.NODE:
             return peer == report.reporter
-        is_known = peer in self._state.members if check.subject is Subject.MEMBER else not peer
-        return is_known and (check.needs_one_sidecar or (bool(self.credible) and not report.isolated))
+        if check.subject is Subject.MEMBER and peer not in self._state.members:
+            return False
+        if check.subject is Subject.CLUSTER and peer:
+            return False
+        if check.needs_one_sidecar:
+            return True
+        return bool(self.credible) and not report.isolated
 
     @cached_property
     def _opinions(self) -> dict[str, dict[str, Voter]]:
@@ -452,16 +471,16 @@ class Vote:
         opinions = self._opinions.get(peer)
         if not opinions or set(opinions.values()) == {own}:
             return own
-        trusted = {reporter: voter for reporter, voter in opinions.items() if reporter in working} or opinions
+        of_working = {reporter: voter for reporter, voter in opinions.items() if reporter in working}
+        trusted = of_working or opinions
         agreed = self._standing(trusted) if peer in working else _LOST
         if agreed == UNKNOWN_LOG:
             return agreed
-        absences = [voter.absence for voter in opinions.values() if voter.absence]
+        # If this sidecar has the same standing, keep its reason, because a report has none.
+        with_reason = own if own.standing is agreed.standing else agreed
+        takes_part = is_most(sum(voter.takes_part for voter in trusted.values()), len(trusted))
         return replace(
-            own if own.standing is agreed.standing else agreed,
-            absence=max(absences, key=absences.count) if is_most(len(absences), len(opinions)) else None,
-            takes_part=peer in working
-            and is_most(sum(voter.takes_part for voter in trusted.values()), len(trusted)),
+            with_reason, absence=_agreed_absence(opinions), takes_part=takes_part and peer in working
         )
 
     def _standing(self, opinions: Mapping[str, Voter]) -> Voter:
@@ -477,6 +496,14 @@ class Vote:
             )
         counts = any(voter.standing is Standing.COUNTS for voter in opinions.values())
         return Voter(Standing.COUNTS) if counts else UNKNOWN_LOG
+
+
+def _agreed_absence(opinions: Mapping[str, Voter]) -> Absence | None:
+    """Return the most frequent kind of absence in the ``opinions``, if most of them miss the voter."""
+    absences = [voter.absence for voter in opinions.values() if voter.absence]
+    if not is_most(len(absences), len(opinions)):
+        return None
+    return max(absences, key=absences.count)
 
 
 @lru_cache

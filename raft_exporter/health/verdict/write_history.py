@@ -86,9 +86,8 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
         return WriteSample(now, False, limits.heartbeat_timeout + limits.gone_after, doubt)
     sees_work = sees_leader and not _hides_main_loop(state, verdict.leader, now)
     has_evidence = sees_work or now - state.node.committed_at < MAX_GAP
-    return WriteSample(
-        now, (verdict.writes and has_evidence and not state.has_just_woken(now)) or None, doubt=doubt
-    )
+    is_proven = verdict.writes and has_evidence and not state.has_just_woken(now)
+    return WriteSample(now, True if is_proven else None, doubt=doubt)
 
 
 def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> bool:

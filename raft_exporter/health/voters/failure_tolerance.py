@@ -44,10 +44,16 @@ def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | 
         forced = voter_input.overrides[peer].state if peer in voter_input.overrides else IGNORE
         is_online = voter_input.members[peer].detected.state is State.ONLINE
         works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
-        online += works if forced == IGNORE else forced == State.ONLINE
-        unknown += voter.is_unknown if forced == IGNORE else forced == State.UNKNOWN
-        counting += voter.standing is Standing.COUNTS and forced in {IGNORE, State.ONLINE}
-        without_log += voter == UNKNOWN_LOG and forced in {IGNORE, State.ONLINE}
+        if forced == IGNORE:
+            online += works
+            unknown += voter.is_unknown
+        else:
+            online += forced == State.ONLINE
+            unknown += forced == State.UNKNOWN
+        # An override can take a voter out of the failure tolerance, but can't put a failed one in.
+        if forced in {IGNORE, State.ONLINE}:
+            counting += voter.standing is Standing.COUNTS
+            without_log += voter == UNKNOWN_LOG
         possible += voter.standing is not Standing.LOST
     lost = possible < needed and not participation.leads_fewer_members(voter_input)
     # Voters at risk add no tolerance, but still help to commit. So the tolerance is negative only if the

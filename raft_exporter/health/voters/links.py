@@ -29,13 +29,10 @@ def broken_links(voter_input: VoterInput, voters: Set[str]) -> dict[Ends, float]
     broken: dict[Ends, float] = {}
     for source in followers & unconnected.keys():
         for target, seconds in unconnected[source].items():
+            if not seconds or seconds < voter_input.thresholds.gone_after:
+                continue
             works_back = target in recent and unconnected.get(target, {}).get(source, 0.0) is None
-            if (
-                seconds
-                and seconds >= voter_input.thresholds.gone_after
-                and target in followers
-                and not works_back
-            ):
+            if target in followers and not works_back:
                 ends = frozenset((source, target))
                 broken[ends] = max(seconds, broken.get(ends, 0.0))
     return broken

@@ -124,19 +124,17 @@ def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
     The evidence is that the probes of the leader stopped connecting at the same moment, although the leader's
     heartbeats still arrive. This applies only if there is no credible report that could decide it.
     """
-    leader = voter_input.members.get(voter_input.leader.id or "")
-    if leader is None or voter_input.credible or member is leader or voter_input.own in (leader, member):
+    leader, limits = voter_input.members.get(voter_input.leader.id or ""), voter_input.thresholds
+    if leader is None or voter_input.credible:
         return False
-    to_leader, to_member = (
-        each.unconnected_for(voter_input.thresholds, voter_input.now) for each in (leader, member)
-    )
-    if (
-        to_leader is None
-        or to_member is None
-        or abs(to_leader - to_member) >= voter_input.thresholds.suspect_after
-    ):
+    # The comparison needs three different nodes: this one, the leader, and the follower.
+    if member is leader or voter_input.own in (leader, member):
         return False
-    return leader.detected.state in {State.ONLINE, State.RECOVERING}
+    to_leader, to_member = (each.unconnected_for(limits, voter_input.now) for each in (leader, member))
+    if to_leader is None or to_member is None:
+        return False
+    failed_together = abs(to_leader - to_member) < limits.suspect_after
+    return failed_together and leader.detected.state in {State.ONLINE, State.RECOVERING}
 
 
 def _are_members_confirmed(voter_input: VoterInput) -> bool:

@@ -131,11 +131,12 @@ def _cannot_return(voter_input: VoterInput, member: Member, absence: Absence, fa
     """Return whether a voter seems to be on its way back, but is still cut off."""
     if absence is Absence.RECOVERING:
         return member.unconnected_for(voter_input.thresholds, voter_input.now) is not None
+    if absence is not Absence.CATCHING_UP:
+        return False
     peer = member.server.id
-    return absence is Absence.CATCHING_UP and (
-        peer in faults.partitioned
-        or (faults.raft_uses_api_certificate and bool(certificate_signs(voter_input, peer)))
-    )
+    if peer in faults.partitioned:
+        return True
+    return faults.raft_uses_api_certificate and bool(certificate_signs(voter_input, peer))
 
 
 def applies_nothing(voter_input: VoterInput, trends: Trends) -> bool:
@@ -169,48 +170,58 @@ def _removed(voter_input: VoterInput, peer: str) -> Voter:
 
 
 def _voter(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
-    peer = member.server.id
+    """Return the standing of one voter: first by its present state, and then by its recent past.
+
+    A voter that looks well at this moment is still at risk if it keeps crashing, or has only just returned.
+    """
     failure = _failure(voter_input, member, log, faults)
     if failure is None:
         voter = _doubt(voter_input, member, log, faults)
     else:
         voter = _unless_refuted(failure, voter_input, member, log)
-    if member.is_flapping(voter_input.now) and not is_rolling_restart(voter_input, member):
-        if voter in {_COUNTS, UNKNOWN_LOG}:
-            return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
-        return Voter(voter.standing, voter.why, Absence.REPEATED, voter.takes_part)
-    if voter.absence is None and log.is_catching_up(peer):
-        standing = Standing.AT_RISK if voter in {_COUNTS, UNKNOWN_LOG} else voter.standing
+    looks_well = voter in {_COUNTS, UNKNOWN_LOG}
+    keeps_crashing = member.is_flapping(voter_input.now) and not is_rolling_restart(voter_input, member)
+    if keeps_crashing and looks_well:
+        return Voter(Standing.AT_RISK, "keeps going offline", Absence.REPEATED, takes_part=True)
+    if keeps_crashing:
+        return replace(voter, absence=Absence.REPEATED)
+    if voter.absence is None and log.is_catching_up(member.server.id):
+        standing = Standing.AT_RISK if looks_well else voter.standing
         return Voter(standing, _NOT_CAUGHT_UP, Absence.CATCHING_UP)
     return voter
 
 
 def _failure(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter | None:
-    """Return why a voter seems to be missing, or None if it does not."""
+    """Return why a voter seems to be missing, or None if it does not. The first reason that fits wins."""
     peer, detected = member.server.id, member.detected
-    why, absence = f"is {detected.state}", Absence.FAILED
     behind = log.behind.get(peer)
+    keeps_up = behind is not None and behind <= CAUGHT_UP
+    if detected.state is State.OFFLINE:
+        return _lost("is sealed" if peer in voter_input.sealed else "is offline", Absence.FAILED)
+    if detected.state is State.RECOVERING:
+        return _lost("is recovering", Absence.RECOVERING)
+    if peer in faults.full_disk:
+        # A server that runs as root can still write to the reserved blocks of a full disk. While it keeps up,
+        # it is not lost.
+        still_writes = detected.state is State.ONLINE and keeps_up
+        return Voter(Standing.AT_RISK if still_writes else Standing.LOST, "has a full disk", Absence.FAILED)
+    if detected.reason is Reason.INSTALLING_SNAPSHOT:
+        return _lost("is installing a snapshot", Absence.CATCHING_UP)
     # Check the lag too, because ``replication_stalled`` keeps firing for a HeartbeatTimeout after the member
     # has caught up.
-    without_entries = peer in faults.without_entries and (behind is None or behind > CAUGHT_UP)
-    if detected.state is State.OFFLINE:
-        why = "is sealed" if peer in voter_input.sealed else why
-    elif detected.state is State.RECOVERING:
-        absence = Absence.RECOVERING
-    elif peer in faults.full_disk:
-        why = "has a full disk"
-        if detected.state is State.ONLINE and behind is not None and behind <= CAUGHT_UP:
-            # The voter keeps up, so it is not lost. A server that runs as root can still write to the
-            # reserved blocks of a full disk.
-            return Voter(Standing.AT_RISK, why, absence)
-    elif detected.reason is Reason.INSTALLING_SNAPSHOT:
-        why, absence = "is installing a snapshot", Absence.CATCHING_UP
-    elif peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
-        why, absence = _NOT_CAUGHT_UP, Absence.CATCHING_UP
-    elif detected.state is not State.STALLED:
-        if not without_entries:
-            return None
-        why = "is not receiving log entries"
+    without_entries = peer in faults.without_entries and not keeps_up
+    # A member that has just returned may be restoring a snapshot, which looks like either of the next two
+    # faults.
+    if peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
+        return _lost(_NOT_CAUGHT_UP, Absence.CATCHING_UP)
+    if detected.state is State.STALLED:
+        return _lost("is stalled", Absence.FAILED)
+    if without_entries:
+        return _lost("is not receiving log entries", Absence.FAILED)
+    return None
+
+
+def _lost(why: str, absence: Absence) -> Voter:
     return Voter(Standing.LOST, why, absence)
 
 
@@ -219,18 +230,19 @@ def _unless_refuted(failure: Voter, voter_input: VoterInput, member: Member, log
 
     Observed progress outweighs what refused probes or a full disk suggest.
     """
-    if participation.is_behind_firewall(voter_input, member) or participation.sends_entries(
-        voter_input, member
-    ):
+    if participation.is_behind_firewall(voter_input, member):
+        return _UNREACHABLE
+    if participation.sends_entries(voter_input, member):
         return _UNREACHABLE
     if participation.may_be_blocked_here(voter_input, member):
         return UNPROVEN
-    if not participation.stores_entries(member, log, voter_input.now):
-        may_confirm = participation.may_take_part(voter_input, member)
-        return replace(failure, standing=Standing.AT_RISK) if may_confirm else failure
-    if member.detected.state in {State.OFFLINE, State.STALLED}:
-        return _UNREACHABLE
-    return replace(failure, standing=Standing.AT_RISK, takes_part=True)
+    if participation.stores_entries(member, log, voter_input.now):
+        if member.detected.state in {State.OFFLINE, State.STALLED}:
+            return _UNREACHABLE
+        return replace(failure, standing=Standing.AT_RISK, takes_part=True)
+    if participation.may_take_part(voter_input, member):
+        return replace(failure, standing=Standing.AT_RISK)
+    return failure
 
 
 def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
