@@ -44,7 +44,7 @@ def cluster() -> QueryVariable:
         active(check.name for check in CHECKS if check.affects_writes),
         f'{remembered} unless on (cluster) {answering} or ALERTS{{alertname="RaftNoReporters"}}',
         active(check.name for check in CHECKS if check.severity is Severity.CRITICAL),
-        active(check.name for check in CHECKS if check.member_is_out),
+        active(check.name for check in CHECKS if check.meaning.member_is_out),
         f'{SINCE}{{job=~".+"}}',
         answering,
     )

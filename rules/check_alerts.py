@@ -182,7 +182,7 @@ def _alert(check: HealthCheck) -> str:
     return _ALERT.format(
         check=check,
         expression=textwrap.indent(expression, " " * 6),
-        keep=f"    keep_firing_for: {check.keep_firing}s\n" if check.keep_firing else "",
+        keep=f"    keep_firing_for: {check.delivery.keep_firing}s\n" if check.delivery.keep_firing else "",
         labels=_mapping(labels | dict.fromkeys(text_labels, "")),
         annotations=_mapping(annotations),
     )
@@ -224,4 +224,4 @@ def _usual_title(check: HealthCheck) -> str:
 
 def _name(check: HealthCheck) -> str:
     """Return the name of the member. Without its source, a sidecar may not know its node."""
-    return "(or $labels.raft_member `a node`)" if check.may_lack_id else "$labels.raft_member"
+    return "(or $labels.raft_member `a node`)" if check.detection.may_lack_id else "$labels.raft_member"

@@ -19,7 +19,7 @@ _ORDER: Final = tuple(Condition)
 
 def condition_of(check: HealthCheck, adapter: type[Adapter]) -> Condition:
     """Return when the check works: the condition that is the hardest to meet."""
-    found = [adapter.delivers[need] for need in check.needs]
+    found = [adapter.delivers[need] for need in check.detection.needs]
     return adapter.check_conditions.get(check.name) or max(found, key=_ORDER.index, default=Condition.ALWAYS)
 
 

@@ -64,7 +64,7 @@ class Prometheus:
             self._latest[labels].texts = series.texts
         for alert in (each for each in self._latest.values() if each.check.severity is severity):
             alert.unmatched_since = inf if alert.labels in matching else min(alert.unmatched_since, now)
-            if alert.ended == inf and now - alert.unmatched_since >= alert.check.keep_firing:
+            if alert.ended == inf and now - alert.unmatched_since >= alert.check.delivery.keep_firing:
                 alert.ended = now
             if alert.ended == now or now - alert.sent_at > _RESEND:
                 alert.sent_at = now

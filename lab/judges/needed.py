@@ -17,7 +17,7 @@ _CATCHING_UP = 15.0
 _APART = 10.0
 """Seconds between two faults that are not one incident."""
 
-_BLAMING = {check.alert for check in CHECKS if check.lowers_tolerance} | {"RaftStateUnknown"}
+_BLAMING = {check.alert for check in CHECKS if check.meaning.lowers_tolerance} | {"RaftStateUnknown"}
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
 """A warning, and the failure that it announces. The step shortens the days between them to a minute."""
 

@@ -146,7 +146,7 @@ class Absences:
             return 0.0
         # A problem about the voters can already be firing for one voter when a second one begins to shut
         # down. The second voter then has no restart time yet, so ``_stopping_until`` bridges that moment.
-        until = self._stopping_until | self._notify_at if check.about_voters else self._notify_at
+        until = self._stopping_until | self._notify_at if check.meaning.about_voters else self._notify_at
         ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
         enough_until = self._enough_until(ends) if check is QUORUM_AT_RISK else NEVER
         return max(min(ends.values(), default=now), enough_until, now) - now
@@ -214,7 +214,9 @@ class Absences:
         else:
             self._notifying = identities
             until = self._stopping_until | self._notify_at
-            absences = (each for each in problems if each.check.member_is_out or each.check is QUORUM_AT_RISK)
+            absences = (
+                each for each in problems if each.check.meaning.member_is_out or each.check is QUORUM_AT_RISK
+            )
             self._overdue |= {
                 peer for each in absences for peer in each.members if until.get(peer, now) <= now
             }

@@ -69,7 +69,7 @@ def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> se
     An ordinary override applies to any problem. A maintenance applies only to a problem that a restart can
     cause, and that does not block writes.
     """
-    is_expected = problem.check.caused_by_restart and problem.blocks_writes is False
+    is_expected = problem.check.meaning.caused_by_restart and problem.blocks_writes is False
     return {override.peer for override in overrides if is_expected or not override.until_online}
 
 

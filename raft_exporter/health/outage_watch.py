@@ -78,4 +78,4 @@ def _suggests_outage(inputs: CheckInput, problem: Problem) -> bool:
     """Return whether a problem is an unproven outage: no majority works, or this node is isolated."""
     if problem.check is NODE_ISOLATED:
         return problem.own and QUORUM_LOST.name not in inputs.sidecar.disabled
-    return problem.pages and problem.check.means_no_majority
+    return problem.pages and problem.check.meaning.claims_no_majority

@@ -296,7 +296,7 @@ class HealthChecks:
             unverified={
                 problem.peer
                 for problem in self.ledger.open.values()
-                if problem.phase is Phase.UNVERIFIED and problem.check.lowers_tolerance
+                if problem.phase is Phase.UNVERIFIED and problem.check.meaning.lowers_tolerance
             },
         )
 

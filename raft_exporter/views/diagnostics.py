@@ -164,9 +164,9 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
     return any(
         problem.check.severity is Severity.CRITICAL
         or own.server.id in problem.members
-        or (leads and problem.check.lowers_tolerance)
+        or (leads and problem.check.meaning.lowers_tolerance)
         for problem in around.problems
-        if not problem.check.ends_with_sidecar
+        if not problem.check.detection.ends_with_sidecar
     )
 
 

@@ -47,10 +47,13 @@ _CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
 _SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CHECKS} | {
     TEST_ALERT.name: "test"
 }
-_SERIOUS: Final = {check.name for check in CHECKS if check.lowers_tolerance} | {
+_SERIOUS: Final = {check.name for check in CHECKS if check.meaning.lowers_tolerance} | {
     name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
 }
-_NO_MAJORITY: Final = {NODE_ISOLATED.name, *(check.name for check in CHECKS if check.means_no_majority)}
+_NO_MAJORITY: Final = {
+    NODE_ISOLATED.name,
+    *(check.name for check in CHECKS if check.meaning.claims_no_majority),
+}
 
 _LONGEST: Final = 3
 """How many of the longest outages the section "Impact" describes. It sums up the others in one line."""

@@ -135,7 +135,7 @@ def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
     A problem that goes on is not a part of one that has ended. Neither is a proven problem a part of a
     suspicion, which other sidecars can overrule, and no problem is a part of ``writes_unknown``.
     """
-    is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.doubts_writes
+    is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.meaning.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)
 
 

@@ -118,7 +118,7 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
     }
     # The alert of a suspicion is not kept after its problem ends. The suspicion may be false, and its alert
     # would then inhibit real alerts from sidecars that do not know of it.
-    held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.keep_firing
+    held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.delivery.keep_firing
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
     return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)

@@ -174,7 +174,7 @@ def test_a_maintenance_does_not_mute_what_no_restart_causes(check, sidecar, evid
     sidecars["n1"].sidecar, sidecars.evidence["n1"] = sidecar, evidence
     assert {answer[2:] for answer in sidecars.run(32).answers()} == {(f"{check} n1",)}
     assert check in {problem.check.name for problem in sidecars["n1"].health.unmuted(sidecars["n1"].table)}
-    assert not BY_NAME[check].caused_by_restart or BY_NAME[check].affects_writes
+    assert not BY_NAME[check].meaning.caused_by_restart or BY_NAME[check].affects_writes
 
 
 def test_a_non_voter_that_installs_a_snapshot_is_not_restarted():

@@ -155,7 +155,7 @@ def test_the_rules_for_managed_services_use_only_what_all_of_them_accept():
 
 
 @pytest.mark.parametrize(
-    "check", [each for each in CHECKS if not each.doubts_writes], ids=lambda each: each.name
+    "check", [each for each in CHECKS if not each.meaning.doubts_writes], ids=lambda each: each.name
 )
 def test_each_weight_above_a_suspicion_raises_the_alert(check):
     expression = rulebook.ALERTS[check.alert].source["expr"]

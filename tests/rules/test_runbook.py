@@ -85,7 +85,11 @@ def test_the_list_of_alerts_has_every_alert_with_its_severity():
 
 def test_alerting_names_the_other_alerts_that_an_override_mutes():
     sentence = ALERTING.partition("An override mutes the checks about its member")[2].partition(".")[0]
-    muted = {check.alert for check in CHECKS if check.subject is Subject.CLUSTER and check.caused_by_restart}
+    muted = {
+        check.alert
+        for check in CHECKS
+        if check.subject is Subject.CLUSTER and check.meaning.caused_by_restart
+    }
     assert set(re.findall(r"Raft\w+", sentence)) == muted | {"RaftExporterDown"}
 
 

@@ -14,5 +14,5 @@ def test_the_page_has_the_table():
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_each_adapter_declares_everything_that_a_health_check_needs(system):
     adapter, names = SYSTEMS[system], {check.name for check in CHECKS}
-    assert adapter.delivers.keys() == {need for check in CHECKS for need in check.needs}
+    assert adapter.delivers.keys() == {need for check in CHECKS for need in check.detection.needs}
     assert adapter.check_conditions.keys() <= names

@@ -59,7 +59,7 @@ def _is_about(ticket: Problem, page: Problem) -> bool:
 
     A pending ticket counts too, because the page is sent only once, and can fire before the ticket.
     """
-    is_of_member = ticket.peer in page.members or not page.check.about_voters
+    is_of_member = ticket.peer in page.members or not page.check.meaning.about_voters
     return is_of_member and ticket.check in _TICKETS and ticket.phase is not Phase.UNVERIFIED
 
 

@@ -251,7 +251,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
     ``size`` is the number of voters that the cluster should have.
     """
-    if problem.check.affects_writes or problem.check.omits_writes_sentence:
+    if problem.check.affects_writes or problem.check.delivery.omits_writes_sentence:
         return problem
     sentence, effect = if_no_writes(verdict), ""
     if verdict.writes and (quorum := verdict.quorum):
@@ -295,7 +295,7 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
 
     The problem has the members and the step of the page, and says that no other sidecar confirms it.
     """
-    outage = next((each for each in notices.suspected if each.check.means_no_majority), None)
+    outage = next((each for each in notices.suspected if each.check.meaning.claims_no_majority), None)
     candidates = (*notices.problems, *notices.pending)
     isolation = next((each for each in candidates if each.check is NODE_ISOLATED and each.own), None)
     if outage is None and isolation and state.isolated:
@@ -343,7 +343,7 @@ def _as_suspicion(problem: Problem) -> Problem:
     # sidecar sees none.
     if problem.check is WRITES_UNKNOWN:
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
-    if not problem.check.means_no_majority:
+    if not problem.check.meaning.claims_no_majority:
         return problem
     return replace(
         problem,

@@ -76,7 +76,7 @@ def _template(problem: Problem, sidecar: SidecarStatus) -> str:
         return _UNSEAL if sidecar.profile.unseal_command else _LOGS
     if cause in _SERVER_EXITS:
         return _LOGS
-    if cause in _POD_MAY_BE_GONE or (problem.check.about_voters and not cause):
+    if cause in _POD_MAY_BE_GONE or (problem.check.meaning.about_voters and not cause):
         return DESCRIBE
     return DOCTOR
 

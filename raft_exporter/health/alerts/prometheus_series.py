@@ -222,7 +222,8 @@ class ExportedAlerts:
             for key, series in present.items()
         }
         self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
-            key: series.held_until + series.problem.check.keep_firing for key, series in self.series.items()
+            key: series.held_until + series.problem.check.delivery.keep_firing
+            for key, series in self.series.items()
         }
         if any(series.problem.check.affects_writes for series in present.values()):
             self._outage_at = now
@@ -372,12 +373,12 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     the alert ends about 20 s after the outage, so that RaftQuorumAtRisk can page.
     """
     check = series.problem.check
-    if not check.is_held:
+    if not check.delivery.is_held:
         return series.fired_at
     if not series.is_delivered:
         return max(series.fired_at, _inhibited_ticket_held_until(series, present))
     if not check.is_about_writes:
-        return series.fired_at + HELD + check.held_longer
+        return series.fired_at + HELD + check.delivery.held_longer
     is_next_due = any(
         each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
     )
@@ -508,12 +509,14 @@ def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterato
     proven. Of the suspected problems, only those about an outage are exported.
     """
     for problem in notices.problems:
-        if problem.check.needs_one_sidecar or problem.check.means_no_majority:
+        if problem.check.needs_one_sidecar or problem.check.meaning.claims_no_majority:
             yield problem, Witness.MOST_REPORTS
         elif witness is not Witness.NO_MEMBER:
             yield problem, witness
     if witness is Witness.ALONE and lost is not None:
         yield lost, witness
     for problem in notices.suspected if witness is not Witness.NO_MEMBER else ():
-        if problem.check is WRITES_UNKNOWN or (witness is Witness.ALONE and problem.check.means_no_majority):
+        if problem.check is WRITES_UNKNOWN or (
+            witness is Witness.ALONE and problem.check.meaning.claims_no_majority
+        ):
             yield problem, witness

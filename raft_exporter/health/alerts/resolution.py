@@ -116,9 +116,9 @@ class Resolutions:
         # the rules would end an alert that a suspicion has raised.
         if inputs.trends.elections.has_unproven_leader:
             return "A new leader was just elected." if check.is_about_writes else ""
-        if check.affects_writes or (check.doubts_writes and self._was_sealed):
+        if check.affects_writes or (check.meaning.doubts_writes and self._was_sealed):
             beginning = f"Writes work again{self._after()}."
-        elif check.doubts_writes:
+        elif check.meaning.doubts_writes:
             beginning = "The sidecars can see a leader again. Writes work."
         elif not _is_solved(problem, verdict):
             return ""

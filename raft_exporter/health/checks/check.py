@@ -255,23 +255,12 @@ class Need(Struct, frozen=True):
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
 
 
-class HealthCheck(Struct, frozen=True, kw_only=True):
-    """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds."""
+class CheckDetection(Struct, frozen=True, kw_only=True):
+    """Which sidecars can detect the problem of a check, and what shows that the problem has ended.
 
-    name: str
-    alert: str
-    """The name of the check's alert in Prometheus, such as RaftQuorumLost."""
-    severity: Severity
-    raise_after: Callable[[Thresholds], float]
-    summary: str
-    """What is wrong. ``{member}`` is the name of the member, here and in ``step``."""
-    solved: str
-    """The summary in the past tense."""
-    step: str
-    """The template of the first thing to do, unless the cause has its own step."""
-    condition: Callable[[CheckInput], Iterable[Finding]]
-    """Yields a finding for each member that has the problem, or one finding for the cluster or the node."""
-    subject: Subject = Subject.CLUSTER
+    By default, each sidecar can detect the problem from its start on, without any optional source.
+    """
+
     needs: tuple[Need, ...] = ()
     """What the sidecar has to see for this check."""
     can_tell: Callable[[CheckInput, Finding], bool] | None = None
@@ -280,16 +269,6 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     Without that evidence, a condition that is false proves nothing, and the problem stays as unverified.
     ``needs`` can't decide that: a need is about all members and causes, but a problem rests on one member and
     one cause.
-    """
-    effect: str = ""
-    """The sentence about the effect on writes, such as "Writes hang."
-
-    Empty if the problem does not affect writes while the cluster has a leader and a quorum.
-    """
-    stated_effect: str = ""
-    """The sentence about writes that ends ``summary``, in a check without ``effect``.
-
-    An example is "One more failure stops writes." The title of a notification begins with this sentence.
     """
     one_sidecar: bool = False
     """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
@@ -310,21 +289,18 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """Seconds that a new sidecar needs to detect the problem. Until then, it reports that it can't tell."""
     is_warm: Callable[[CheckInput], bool] | None = None
     """Returns whether the sidecar already has enough evidence, so that ``warm_up`` ends early."""
-    show_pending: bool = False
-    """Whether the problem is shown and reported while it is pending.
+    may_lack_id: bool = False
+    """Whether the check can fire at a sidecar that does not know the id of its node."""
 
-    False for conditions that are also true for moments in a healthy cluster.
-    """
-    abandoned_step: str = ""
-    """Replaces ``step`` if the cluster was recovered without the member.
 
-    Started with its old data, that member could form a second cluster.
+class CheckMeaning(Struct, frozen=True, kw_only=True):
+    """What the problem of a check means for the cluster. The vote, the mutes and the advice depend on it.
+
+    By default, the problem has nothing to do with the quorum or with restarts, like an expiring token.
     """
+
     restart: Restart = Restart.ANY
-    causes: tuple[Cause, ...] = ()
-    """The causes that the condition can name."""
-
-    # What the problem means for the cluster.
+    """Which members ``safe-to-restart`` allows while the problem fires."""
     lowers_tolerance: bool = False
     """Whether the problem explains why a voter does not count for the failure tolerance.
 
@@ -337,7 +313,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """
     counts_restarts: bool = False
     """Whether the check reports a member that restarts too often. It then ignores the restart time."""
-    means_no_majority: bool = False
+    claims_no_majority: bool = False
     """Whether the problem claims that no majority of the voters works.
 
     A node that is cut off always gets that impression, so the verdict asks for more proof.
@@ -364,7 +340,13 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     The dashboards list such a cluster before clusters that have only other tickets.
     """
 
-    # How the problem notifies. ``problems/inhibit_rules.py`` says which alerts its alert inhibits.
+
+class CheckDelivery(Struct, frozen=True, kw_only=True):
+    """How the alert of a check differs from the usual one, in its text or in the time for which it fires.
+
+    Which other alerts it inhibits is not here, but in ``problems/inhibit_rules.py``.
+    """
+
     omits_writes_sentence: bool = False
     """Whether the notification omits the usual sentence about writes, such as "Writes still work."
 
@@ -379,8 +361,60 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """Seconds that this check adds to the usual time for which an alert is exported after its problem."""
     keep_firing: int = 0
     """The ``keep_firing_for`` in the check's alert rule, in seconds."""
-    may_lack_id: bool = False
-    """Whether the check can fire at a sidecar that does not know the id of its node."""
+
+
+class HealthCheck(Struct, frozen=True, kw_only=True):
+    """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds.
+
+    A simple check needs only the eight fields without a default. The three groups at the end are for checks
+    that need a special source, that concern the quorum or a restart, or whose alert ends in an unusual way.
+    """
+
+    # What the check is, and when it fires.
+    name: str
+    alert: str
+    """The name of the check's alert in Prometheus, such as RaftQuorumLost."""
+    severity: Severity
+    """Whether the alert pages, or opens a ticket."""
+    subject: Subject = Subject.CLUSTER
+    condition: Callable[[CheckInput], Iterable[Finding]]
+    """Yields a finding for each member that has the problem, or one finding for the cluster or the node."""
+    raise_after: Callable[[Thresholds], float]
+    """Returns the seconds for which the condition must be true. See :func:`after` and :func:`seconds`."""
+    show_pending: bool = False
+    """Whether the problem is shown and reported while it is pending.
+
+    False for conditions that are also true for moments in a healthy cluster.
+    """
+
+    # What people read.
+    summary: str
+    """What is wrong. ``{member}`` is the name of the member, here and in ``step``."""
+    solved: str
+    """The summary in the past tense."""
+    step: str
+    """The template of the first thing to do, unless the cause has its own step."""
+    causes: tuple[Cause, ...] = ()
+    """The causes that the condition can name."""
+    effect: str = ""
+    """The sentence about the effect on writes, such as "Writes hang."
+
+    Empty if the problem does not affect writes while the cluster has a leader and a quorum.
+    """
+    stated_effect: str = ""
+    """The sentence about writes that ends ``summary``, in a check without ``effect``.
+
+    An example is "One more failure stops writes." The title of a notification begins with this sentence.
+    """
+    abandoned_step: str = ""
+    """Replaces ``step`` if the cluster was recovered without the member.
+
+    Started with its old data, that member could form a second cluster.
+    """
+
+    detection: CheckDetection = CheckDetection()
+    meaning: CheckMeaning = CheckMeaning()
+    delivery: CheckDelivery = CheckDelivery()
 
     @property
     def headline(self) -> str:
@@ -423,17 +457,17 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     @property
     def is_about_writes(self) -> bool:
         """Whether the notification makes people assume an outage: writes fail, or no sidecar can tell."""
-        return self.affects_writes or self.doubts_writes
+        return self.affects_writes or self.meaning.doubts_writes
 
     @property
     def waits_for_restart(self) -> bool:
         """Whether a problem of this check waits to notify while its members are in their restart time."""
-        return self.caused_by_restart and not (self.affects_writes or self.counts_restarts)
+        return self.meaning.caused_by_restart and not (self.affects_writes or self.meaning.counts_restarts)
 
     @property
     def needs_one_sidecar(self) -> bool:
         """Whether one sidecar is enough to raise the alert, because the others can't detect the problem."""
-        return self.one_sidecar or self.subject is Subject.NODE
+        return self.detection.one_sidecar or self.subject is Subject.NODE
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:

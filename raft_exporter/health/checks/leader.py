@@ -17,7 +17,10 @@ from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckDelivery,
+    CheckDetection,
     CheckInput,
+    CheckMeaning,
     Finding,
     HealthCheck,
     Restart,
@@ -159,8 +162,6 @@ NO_LEADER: Final = HealthCheck(
     condition=_no_leader,
     effect=NO_WRITES,
     show_pending=True,
-    needs=(LEADER,),
-    restart=Restart.NO_OTHER,
     causes=(
         _NOT_ACTIVE,
         NO_ELECTION_OR_AUDIT,
@@ -170,7 +171,8 @@ NO_LEADER: Final = HealthCheck(
         RECURRING,
         causes.DISK_WAS_FULL,
     ),
-    means_no_majority=True,
+    detection=CheckDetection(needs=(LEADER,)),
+    meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True),
 )
 
 
@@ -212,10 +214,8 @@ LEADER_STALLED: Final = HealthCheck(
     subject=Subject.MEMBER,
     effect=NO_WRITES,
     show_pending=True,
-    needs=(MAIN_LOOPS, LEADER),
-    restart=Restart.FIRST,
-    of_leader=True,
-    is_stall=True,
+    detection=CheckDetection(needs=(MAIN_LOOPS, LEADER), of_leader=True),
+    meaning=CheckMeaning(restart=Restart.FIRST, is_stall=True),
 )
 
 
@@ -374,11 +374,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     condition=_leader_unresponsive,
     subject=Subject.MEMBER,
     effect="Writes may be blocked.",
-    one_sidecar=True,
     show_pending=True,
-    needs=(REQUESTS,),
-    can_tell=_can_tell_service,
-    restart=Restart.FIRST,
     causes=(
         _AUDIT,
         _API_DOWN,
@@ -390,10 +386,15 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         PROBES_FAIL,
         *_REFUSES_CLIENTS.values(),
     ),
-    of_leader=True,
-    warm_up=20.0,
-    is_warm=_serves_or_follows,
-    caused_by_restart=True,
+    detection=CheckDetection(
+        one_sidecar=True,
+        needs=(REQUESTS,),
+        can_tell=_can_tell_service,
+        of_leader=True,
+        warm_up=20.0,
+        is_warm=_serves_or_follows,
+    ),
+    meaning=CheckMeaning(restart=Restart.FIRST, caused_by_restart=True),
 )
 
 
@@ -414,12 +415,14 @@ APPLY_STALLED: Final = HealthCheck(
     condition=_apply_stalled,
     subject=Subject.MEMBER,
     effect="Writes hang.",
-    one_sidecar=True,
-    needs=(COMMITS,),
-    can_tell=lambda inputs, _: inputs.trends.state_machine.has_worked,
-    restart=Restart.FIRST,
-    of_leader=True,
-    warm_up=_STUCK + 5,
+    detection=CheckDetection(
+        one_sidecar=True,
+        needs=(COMMITS,),
+        can_tell=lambda inputs, _: inputs.trends.state_machine.has_worked,
+        of_leader=True,
+        warm_up=_STUCK + 5,
+    ),
+    meaning=CheckMeaning(restart=Restart.FIRST),
 )
 
 
@@ -434,9 +437,8 @@ LEADER_DEPOSED: Final = HealthCheck(
     step=f"Send clients to the other servers. Then restart {{member}} {IF_SAFE}.",
     condition=lambda inputs: [Finding()] if inputs.status and inputs.status.still_active else [],
     subject=Subject.NODE,
-    can_tell=has_status,
-    warm_up=35.0,
-    omits_writes_sentence=True,
+    detection=CheckDetection(can_tell=has_status, warm_up=35.0),
+    delivery=CheckDelivery(omits_writes_sentence=True),
 )
 
 
@@ -527,6 +529,6 @@ WRITES_UNKNOWN: Final = HealthCheck(
     "server log.",
     condition=_writes_unknown,
     causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
-    doubts_writes=True,
-    omits_writes_sentence=True,
+    meaning=CheckMeaning(doubts_writes=True),
+    delivery=CheckDelivery(omits_writes_sentence=True),
 )

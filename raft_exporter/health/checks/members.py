@@ -16,7 +16,9 @@ from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckDetection,
     CheckInput,
+    CheckMeaning,
     Finding,
     HealthCheck,
     Severity,
@@ -129,10 +131,9 @@ PEER_OFFLINE: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
     causes=causes.OFFLINE,
-    lowers_tolerance=True,
-    caused_by_restart=True,
-    ends_start_wait=True,
-    member_is_out=True,
+    meaning=CheckMeaning(
+        lowers_tolerance=True, caused_by_restart=True, ends_start_wait=True, member_is_out=True
+    ),
 )
 _NOT_APPLYING: Final = Cause(
     "not_applying",
@@ -180,8 +181,6 @@ PEER_STALLED: Final = HealthCheck(
     condition=_peer_stalled,
     subject=Subject.MEMBER,
     show_pending=True,
-    needs=(MAIN_LOOPS,),
-    can_tell=_can_tell_applying,
     causes=(
         causes.FROZEN,
         causes.STOPPED_AFTER_STALL,
@@ -191,10 +190,8 @@ PEER_STALLED: Final = HealthCheck(
         causes.MOVED,
         _NOT_APPLYING,
     ),
-    lowers_tolerance=True,
-    caused_by_restart=True,
-    is_stall=True,
-    member_is_out=True,
+    detection=CheckDetection(needs=(MAIN_LOOPS,), can_tell=_can_tell_applying),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, is_stall=True, member_is_out=True),
 )
 
 
@@ -232,12 +229,9 @@ REPLICATION_STALLED: Final = HealthCheck(
     step=causes.NO_ENTRIES.step,
     condition=_replication_stalled,
     subject=Subject.MEMBER,
-    needs=(LOGS,),
-    can_tell=_can_tell_replication,
     causes=(causes.FULL_DISK, causes.DISK_WAS_FULL, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
-    warm_up=2 * _WITHOUT_ENTRIES,
-    lowers_tolerance=True,
-    caused_by_restart=True,
+    detection=CheckDetection(needs=(LOGS,), can_tell=_can_tell_replication, warm_up=2 * _WITHOUT_ENTRIES),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
 
@@ -260,10 +254,7 @@ COMMIT_STALLED: Final = HealthCheck(
     step="Check that a majority of the voters is online, and look for slow disks on them.",
     condition=_commit_stalled,
     effect=NO_WRITES,
-    one_sidecar=True,
-    needs=(COMMITS,),
-    can_tell=has_commits,
-    of_leader=True,
+    detection=CheckDetection(one_sidecar=True, needs=(COMMITS,), can_tell=has_commits, of_leader=True),
 )
 
 
@@ -283,11 +274,9 @@ COMMIT_SLOW: Final = HealthCheck(
     step="Compare the disks of the leader and its followers with iostat -x 1, then check the network "
     "between them. If only the leader's disk is slow, transfer leadership.",
     condition=_commit_slow,
-    one_sidecar=True,
-    needs=(COMMIT_TIMES,),
-    can_tell=has_timers,
-    of_leader=True,
-    warm_up=65.0,
+    detection=CheckDetection(
+        one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=has_timers, of_leader=True, warm_up=65.0
+    ),
 )
 
 
@@ -300,9 +289,9 @@ VOTERS_MISSING: Final = HealthCheck(
     solved="The cluster had fewer voters than expected.",
     step="Add the missing voters. If a member stays a non-voter, find out why it is not promoted.",
     condition=size.too_small,
-    needs=(EXPECTED_VOTERS,),
     causes=size.CAUSES,
-    caused_by_restart=True,
+    detection=CheckDetection(needs=(EXPECTED_VOTERS,)),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -337,9 +326,7 @@ PEER_FLAPPING: Final = HealthCheck(
     step=_WHY_OFFLINE,
     condition=_flapping,
     subject=Subject.MEMBER,
-    lowers_tolerance=True,
-    caused_by_restart=True,
-    counts_restarts=True,
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, counts_restarts=True),
 )
 
 
@@ -374,12 +361,10 @@ PEER_UNREACHABLE: Final = HealthCheck(
     "the way to {member}.",
     condition=_peer_unreachable,
     subject=Subject.MEMBER,
-    one_sidecar=True,
     show_pending=True,
-    can_tell=connections.can_tell,
     causes=(*connections.CAUSES, *causes.OBSERVED, causes.MOVED, causes.NOT_FOLLOWING),
-    lowers_tolerance=True,
-    caused_by_restart=True,
+    detection=CheckDetection(one_sidecar=True, can_tell=connections.can_tell),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
 
@@ -419,14 +404,11 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     "restart it.",
     condition=_follower_lagging,
     subject=Subject.MEMBER,
-    one_sidecar=True,
-    needs=(LOGS,),
-    can_tell=_can_tell_lag,
     causes=(*causes.CATCHING_UP, causes.MOVED),
-    of_leader=True,
-    warm_up=65.0,
-    lowers_tolerance=True,
-    caused_by_restart=True,
+    detection=CheckDetection(
+        one_sidecar=True, needs=(LOGS,), can_tell=_can_tell_lag, of_leader=True, warm_up=65.0
+    ),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
 
@@ -462,9 +444,8 @@ TERM_TOO_HIGH: Final = HealthCheck(
     step=f"{causes.SEE_LOG} Check its network to the other voters.",
     condition=_term_too_high,
     subject=Subject.MEMBER,
-    needs=(TERMS,),
-    can_tell=_can_tell_terms,
-    caused_by_restart=True,
+    detection=CheckDetection(needs=(TERMS,), can_tell=_can_tell_terms),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -552,9 +533,8 @@ CERTIFICATE_EXPIRING: Final = HealthCheck(
     step="Renew the certificate on {member}, and reload the server. Once it expires, new connections fail.",
     condition=_certificate_expiring,
     subject=Subject.MEMBER,
-    needs=(CERTIFICATES,),
-    can_tell=_can_tell_expiry,
     causes=_INVALID_CERTIFICATES,
-    one_sidecar=True,
-    warm_up=15.0,
+    detection=CheckDetection(
+        needs=(CERTIFICATES,), can_tell=_can_tell_expiry, one_sidecar=True, warm_up=15.0
+    ),
 )

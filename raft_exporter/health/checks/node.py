@@ -17,7 +17,10 @@ from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     Cause,
+    CheckDelivery,
+    CheckDetection,
     CheckInput,
+    CheckMeaning,
     Finding,
     HealthCheck,
     Severity,
@@ -60,12 +63,12 @@ NODE_ISOLATED: Final = HealthCheck(
     condition=_node_isolated,
     subject=Subject.NODE,
     show_pending=True,
-    ends_with_sidecar=True,
-    lowers_tolerance=True,
-    caused_by_restart=True,
-    member_is_out=True,
-    # If this ticket were held, it would outlast the page that inhibits it, and be sent after the repair.
-    is_held=False,
+    detection=CheckDetection(ends_with_sidecar=True),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, member_is_out=True),
+    delivery=CheckDelivery(
+        # If this ticket were held, it would outlast the page that inhibits it, and be sent after the repair.
+        is_held=False,
+    ),
 )
 
 
@@ -99,11 +102,13 @@ NODE_REMOVED: Final = HealthCheck(
     subject=Subject.NODE,
     show_pending=True,
     causes=(_NOT_FORMED,),
-    ends_with_sidecar=True,
-    caused_by_restart=True,
-    # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. If the
-    # alert were held, Prometheus would first see it then, after the repair.
-    is_held=False,
+    detection=CheckDetection(ends_with_sidecar=True),
+    meaning=CheckMeaning(caused_by_restart=True),
+    delivery=CheckDelivery(
+        # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. If
+        # the alert were held, Prometheus would first see it then, after the repair.
+        is_held=False,
+    ),
 )
 
 
@@ -148,9 +153,9 @@ ADDRESS_CHANGED: Final = HealthCheck(
     step="Give {member} its old address back, or add it to the cluster again with the new one.",
     condition=_address_changed,
     subject=Subject.NODE,
-    can_tell=has_status,
     causes=(_ID_TWICE,),
-    caused_by_restart=True,
+    detection=CheckDetection(can_tell=has_status),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -178,8 +183,9 @@ LOG_GROWING: Final = HealthCheck(
     step=f"{causes.SEE_LOG} Look for failed snapshots, and check the free disk space.",
     condition=_log_growing,
     subject=Subject.NODE,
-    needs=(SNAPSHOTS,),
-    can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None,
+    detection=CheckDetection(
+        needs=(SNAPSHOTS,), can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None
+    ),
 )
 DISK_FULL: Final = HealthCheck(
     name="disk_full",
@@ -192,9 +198,8 @@ DISK_FULL: Final = HealthCheck(
     condition=lambda inputs: [Finding()] if inputs.sidecar.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,
-    needs=(DISK,),
-    can_tell=has_disk,
-    lowers_tolerance=True,
+    detection=CheckDetection(needs=(DISK,), can_tell=has_disk),
+    meaning=CheckMeaning(lowers_tolerance=True),
 )
 DISK_FULL_SOON: Final = HealthCheck(
     name="disk_full_soon",
@@ -206,10 +211,12 @@ DISK_FULL_SOON: Final = HealthCheck(
     step="Free up disk space on {member}. A server stops when its disk is full.",
     condition=lambda inputs: [Finding(detail=inputs.trends.disk)] if inputs.trends.disk else [],
     subject=Subject.NODE,
-    needs=(DISK,),
-    can_tell=has_disk,
-    warm_up=900.0,
-    is_warm=lambda inputs: inputs.trends.can_judge_disk or inputs.sidecar.free_disk is None,
+    detection=CheckDetection(
+        needs=(DISK,),
+        can_tell=has_disk,
+        warm_up=900.0,
+        is_warm=lambda inputs: inputs.trends.can_judge_disk or inputs.sidecar.free_disk is None,
+    ),
 )
 
 
@@ -225,9 +232,7 @@ SEAL_FAILING: Final = HealthCheck(
     condition=lambda inputs: [Finding()] if inputs.state.recent_opinion(inputs.now).seal_fails else [],
     subject=Subject.NODE,
     show_pending=True,
-    can_tell=has_status,
-    of_leader=True,
-    warm_up=65.0,
+    detection=CheckDetection(can_tell=has_status, of_leader=True, warm_up=65.0),
 )
 
 
@@ -300,9 +305,8 @@ SOURCE_DOWN: Final = HealthCheck(
     condition=_source_down,
     subject=Subject.NODE,
     causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values(), _OWN_CERTIFICATE),
-    ends_with_sidecar=True,
-    caused_by_restart=True,
-    may_lack_id=True,
+    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -346,9 +350,8 @@ TOKEN_REFUSED: Final = HealthCheck(
     "fix node.api.login.",
     condition=_token_refused,
     subject=Subject.NODE,
-    ends_with_sidecar=True,
-    caused_by_restart=True,
-    may_lack_id=True,
+    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -368,7 +371,7 @@ TOKEN_EXPIRING: Final = HealthCheck(
     step="On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token).",
     condition=_token_expiring,
     subject=Subject.NODE,
-    ends_with_sidecar=True,
+    detection=CheckDetection(ends_with_sidecar=True),
 )
 
 
@@ -388,8 +391,7 @@ SIDECAR_CERTIFICATE: Final = HealthCheck(
     step=_RENEW,
     condition=_sidecar_certificate,
     subject=Subject.NODE,
-    ends_with_sidecar=True,
-    may_lack_id=True,
+    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
 )
 
 _SIDECAR_SILENT: Final = Cause(
@@ -463,12 +465,13 @@ STATE_UNKNOWN: Final = HealthCheck(
     condition=_state_unknown,
     causes=(_SIDECAR_SILENT,),
     subject=Subject.NODE,
-    ends_with_sidecar=True,
-    caused_by_restart=True,
-    # The rule of this alert does not fire while RaftExporterDown fires. If this alert were held, it would
-    # begin when RaftExporterDown ends, after the repair.
-    is_held=False,
-    may_lack_id=True,
+    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
+    meaning=CheckMeaning(caused_by_restart=True),
+    delivery=CheckDelivery(
+        # The rule of this alert does not fire while RaftExporterDown fires. If this alert were held, it would
+        # begin when RaftExporterDown ends, after the repair.
+        is_held=False,
+    ),
 )
 
 
@@ -502,7 +505,7 @@ CLOCK_DIFFERS: Final = HealthCheck(
     "certificates expire at the wrong time there.",
     condition=_clock_differs,
     subject=Subject.NODE,
-    can_tell=lambda inputs, _: bool(_other_clocks(inputs)),
+    detection=CheckDetection(can_tell=lambda inputs, _: bool(_other_clocks(inputs))),
 )
 OBSERVATIONS_DROPPED: Final = HealthCheck(
     name="observations_dropped",
@@ -514,7 +517,7 @@ OBSERVATIONS_DROPPED: Final = HealthCheck(
     step="Give the sidecar on {member} more CPU time.",
     condition=lambda inputs: [Finding()] if inputs.trends.dropped else [],
     subject=Subject.NODE,
-    ends_with_sidecar=True,
+    detection=CheckDetection(ends_with_sidecar=True),
 )
 RELOAD_FAILED: Final = HealthCheck(
     name="reload_failed",
@@ -527,7 +530,7 @@ RELOAD_FAILED: Final = HealthCheck(
     "apply.",
     condition=lambda inputs: [Finding()] if inputs.sidecar.reload_failed else [],
     subject=Subject.NODE,
-    ends_with_sidecar=True,
+    detection=CheckDetection(ends_with_sidecar=True),
 )
 STORE_FAILING: Final = HealthCheck(
     name="store_failing",
@@ -539,7 +542,7 @@ STORE_FAILING: Final = HealthCheck(
     step="On {member}, check the free disk space, and the permissions of the database file.",
     condition=lambda inputs: [Finding()] if inputs.trends.store_errors else [],
     subject=Subject.NODE,
-    ends_with_sidecar=True,
+    detection=CheckDetection(ends_with_sidecar=True),
 )
 TEST_ALERT: Final = HealthCheck(
     name="test_alert",
@@ -551,7 +554,6 @@ TEST_ALERT: Final = HealthCheck(
     step="No action is needed. Someone ran raft-exporter test-alert on {member}.",
     condition=lambda inputs: [Finding()] if inputs.sidecar.test_alert else [],
     subject=Subject.NODE,
-    ends_with_sidecar=True,
-    omits_writes_sentence=True,
-    is_held=False,
+    detection=CheckDetection(ends_with_sidecar=True),
+    delivery=CheckDelivery(omits_writes_sentence=True, is_held=False),
 )

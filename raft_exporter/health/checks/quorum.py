@@ -20,7 +20,10 @@ from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
+    CheckDelivery,
+    CheckDetection,
     CheckInput,
+    CheckMeaning,
     Finding,
     HealthCheck,
     Restart,
@@ -210,12 +213,12 @@ QUORUM_LOST: Final = HealthCheck(
     condition=_quorum_lost,
     effect=NO_WRITES,
     show_pending=True,
-    restart=Restart.NO_OTHER,
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
-    means_no_majority=True,
-    about_voters=True,
-    # This page must outlast, and so inhibit, the problems that new sidecars find during the repair.
-    keep_firing=15,
+    meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True, about_voters=True),
+    delivery=CheckDelivery(
+        # This page must outlast, and so inhibit, the problems that new sidecars find during the repair.
+        keep_firing=15,
+    ),
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
@@ -256,13 +259,14 @@ TWO_CLUSTERS: Final = HealthCheck(
     step=causes.OTHER_CLUSTER.step,
     condition=_two_clusters,
     subject=Subject.MEMBER,
-    one_sidecar=True,
     causes=(_BOOTSTRAPPED, _RECOVERED),
-    warm_up=20.0,
-    omits_writes_sentence=True,
-    # This page must outlast the RaftQuorumAtRisk that it inhibits. That alert ends only when the server votes
-    # again.
-    held_longer=45,
+    detection=CheckDetection(one_sidecar=True, warm_up=20.0),
+    delivery=CheckDelivery(
+        omits_writes_sentence=True,
+        # This page must outlast the RaftQuorumAtRisk that it inhibits. That alert ends only when the server
+        # votes again.
+        held_longer=45,
+    ),
 )
 DEPARTED: Final = Cause(
     "departed",
@@ -422,9 +426,8 @@ QUORUM_AT_RISK: Final = HealthCheck(
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
-    restart=Restart.NO_OTHER,
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
-    caused_by_restart=True,
-    about_voters=True,
-    ends_start_wait=True,
+    meaning=CheckMeaning(
+        restart=Restart.NO_OTHER, caused_by_restart=True, about_voters=True, ends_start_wait=True
+    ),
 )

@@ -17,11 +17,15 @@ from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.problems.unobserved_members import UnobservedMembers
 
-_SLOW_CHECKS: Final = [check for check in CHECKS if check.warm_up]
-_OF_QUORUM: Final = {check.name for check in CHECKS if check.means_no_majority or check.about_voters}
+_SLOW_CHECKS: Final = [check for check in CHECKS if check.detection.warm_up]
+_OF_QUORUM: Final = {
+    check.name for check in CHECKS if check.meaning.claims_no_majority or check.meaning.about_voters
+}
 _NEEDED_BY: Final = {
-    need: [other for other in CHECKS if need in other.needs] for check in CHECKS for need in check.needs
-} | {LEADERS_REPORT: [check for check in CHECKS if check.of_leader and check.needs_one_sidecar]}
+    need: [other for other in CHECKS if need in other.detection.needs]
+    for check in CHECKS
+    for need in check.detection.needs
+} | {LEADERS_REPORT: [check for check in CHECKS if check.detection.of_leader and check.needs_one_sidecar]}
 
 _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 """The states in which a member has a problem of its own.
@@ -78,11 +82,15 @@ class CantTell:
         for problem in silent:
             if _has_lost_source(problem, inputs):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
-                if problem.check.is_stall and problem.peer == inputs.state.node.id:
+                if problem.check.meaning.is_stall and problem.peer == inputs.state.node.id:
                     # The other sidecars see this node's stall only through this sidecar's source, so tell
                     # them too.
                     self.members.add(problem.peer)
-            elif problem.check.can_tell and problem.phase is Phase.UNVERIFIED and problem.key in waiting:
+            elif (
+                problem.check.detection.can_tell
+                and problem.phase is Phase.UNVERIFIED
+                and problem.key in waiting
+            ):
                 # The source is back, and shows the fault again. The problem must stay open until it fires.
                 self._checks[problem.check.name] = WhyCantTell.WARMING_UP
 
@@ -91,8 +99,8 @@ class CantTell:
         if self._may_have_missed_fault(inputs):
             self._cold_at = dict.fromkeys(BY_NAME, inputs.now)
         for check in _SLOW_CHECKS:
-            if inputs.now - inputs.state.started_at <= check.warm_up and not (
-                check.is_warm and check.is_warm(inputs)
+            if inputs.now - inputs.state.started_at <= check.detection.warm_up and not (
+                check.detection.is_warm and check.detection.is_warm(inputs)
             ):
                 self._cold_at[check.name] = inputs.now
         # A condition that was true during the warm-up can be much older than this sidecar knows. So its check
@@ -121,10 +129,10 @@ class CantTell:
 def _has_lost_source(problem: Problem, inputs: CheckInput) -> bool:
     """Return whether this sidecar lacks the source that would show the end of a problem."""
     check, state = problem.check, inputs.state
-    if check.can_tell is None:
+    if check.detection.can_tell is None:
         return False
     if check.subject is Subject.MEMBER and (
         problem.peer not in state.members or state.members[problem.peer].detected.state in _OWN_PROBLEM
     ):
         return False
-    return not check.can_tell(inputs, Finding(problem.peer, cause=problem.cause))
+    return not check.detection.can_tell(inputs, Finding(problem.peer, cause=problem.cause))

@@ -33,7 +33,7 @@ _SHORT_OUTAGE: Final = 30.0
 
 Such a short outage may never page itself, so it must not keep delaying the page about a dead voter.
 """
-_OUTAGES: Final = {check.name for check in CHECKS if check.ends_start_wait or check.affects_writes}
+_OUTAGES: Final = {check.name for check in CHECKS if check.meaning.ends_start_wait or check.affects_writes}
 """The checks that end the wait for the cluster's start if they fire at another sidecar.
 
 That sidecar has already waited for the start, so this sidecar need not wait again.

@@ -147,4 +147,4 @@ class Problem(Struct, frozen=True, kw_only=True):
     @property
     def restart(self) -> Restart:
         """The rule for restarts while this problem fires: that of its check, unless its cause lifts it."""
-        return self.check.restart if self.cause is None or self.cause.restart_helps else Restart.ANY
+        return self.check.meaning.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

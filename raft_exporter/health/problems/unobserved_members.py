@@ -17,7 +17,7 @@ from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.voters.following import unknown_following
 from raft_exporter.health.voters.standing import Absence
 
-_STALLS: Final = {check.name for check in CHECKS if check.is_stall}
+_STALLS: Final = {check.name for check in CHECKS if check.meaning.is_stall}
 
 
 class UnobservedMembers:

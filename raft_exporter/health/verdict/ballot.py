@@ -40,7 +40,9 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
             return Ballot.CANT_TELL
     # Only the leader's sidecar detects this problem, and only through its server. If that server does not
     # even report its role, the sidecar can't tell.
-    needs_its_server = check.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
+    needs_its_server = (
+        check.detection.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
+    )
     knows_role = report.leads or report.follows
     if needs_its_server and not knows_role:
         return Ballot.CANT_TELL

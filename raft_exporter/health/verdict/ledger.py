@@ -238,13 +238,13 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
     whose sidecar found the problem. A claim that no majority works ends as soon as there is a leader.
     """
     check = problem.check
-    if check.ends_with_sidecar:
+    if check.detection.ends_with_sidecar:
         return True
     if any(peer not in state.members for peer in problem.members):
         return True
-    if check.means_no_majority:
+    if check.meaning.claims_no_majority:
         return vote.leader is not None
-    if check.of_leader:
+    if check.detection.of_leader:
         has_successor = vote.leader not in {None, problem.leader}
         if has_successor or _has_failed(problem.leader, state, voters):
             return True
@@ -258,7 +258,11 @@ def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bo
     A fault such as a disk that fills up can outlast a reboot. So the ticket stays for the restart time.
     """
     check = problem.check
-    if check.subject is not Subject.NODE or check.severity is Severity.CRITICAL or check.caused_by_restart:
+    if (
+        check.subject is not Subject.NODE
+        or check.severity is Severity.CRITICAL
+        or check.meaning.caused_by_restart
+    ):
         return False
     member = state.members.get(problem.peer)
     return member is not None and vote.now - member.detected.since < vote.restart_time
@@ -292,7 +296,7 @@ def _as_unverified(problem: Problem) -> Problem:
 def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
     """Return the voters with a fault that lowers the failure tolerance, and that no fresh report confirms."""
     late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
-    return {problem.peer for problem in (*unverified, *late) if problem.check.lowers_tolerance}
+    return {problem.peer for problem in (*unverified, *late) if problem.check.meaning.lowers_tolerance}
 
 
 def _rests_on(problem: Problem, doubted: set[str]) -> bool:

@@ -179,7 +179,7 @@ def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
 
 def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
     """Return whether the sidecars in this vote may be a minority that is cut off."""
-    claims = (problem for problem in agreed if problem.check.means_no_majority)
+    claims = (problem for problem in agreed if problem.check.meaning.claims_no_majority)
     return not vote.credible or (
         vote.leader is None and not all(vote.proves(claim.sidecars) for claim in claims)
     )
@@ -196,7 +196,7 @@ def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[st
 def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bool) -> bool:
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
-    if check.restart is Restart.FIRST and vote.follows_successor(problem.peer):
+    if check.meaning.restart is Restart.FIRST and vote.follows_successor(problem.peer):
         # The member no longer leads. Its problem only keeps firing for a moment after the failover.
         return False
     if check.needs_one_sidecar:
@@ -205,7 +205,7 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
         return False  # only Prometheus can confirm that no other sidecar knows better
     if check is QUORUM_LOST and not (quorum and quorum.lost):
         return False  # the agreed standings still leave a majority
-    if check.means_no_majority:
+    if check.meaning.claims_no_majority:
         return vote.proves(problem.sidecars)
     return True
 
@@ -240,7 +240,7 @@ def _has_leader(
 ) -> bool | None:
     if leader is not None:
         return True
-    if any(problem.check.means_no_majority for problem in problems):
+    if any(problem.check.meaning.claims_no_majority for problem in problems):
         return False
     # Telemetry can show that there is a leader without naming it, and the result is then True. But if this
     # node names a member, the vote has just rejected that member, so the answer is unknown.

@@ -226,7 +226,9 @@ class Vote:
                 problem = self._reported(key, sidecars, voters)
             # A claim that no majority works stays pending while it lacks proof, and more sidecars are about
             # to confirm it.
-            awaits_proof = problem.check.means_no_majority and pending[key] and not self.proves(sidecars)
+            awaits_proof = (
+                problem.check.meaning.claims_no_majority and pending[key] and not self.proves(sidecars)
+            )
             # A sidecar that finds the quorum lost does not report ``quorum_at_risk``. That must not count as
             # a vote against ``quorum_at_risk``.
             sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
@@ -289,7 +291,7 @@ class Vote:
         # A ballot depends on the members of the problem. Take them from the reports, and not from this
         # sidecar's finding, so that each sidecar counts the same ballots.
         if problem.check.subject is Subject.CLUSTER:
-            about = self._missed_by(sidecars) if problem.check.about_voters else []
+            about = self._missed_by(sidecars) if problem.check.meaning.about_voters else []
             problem = replace(problem, members=about)
         others = self.credible.keys() - sidecars - sees_worse
         against = sum(self._votes_against(reporter, problem, sidecars) for reporter in others)
@@ -305,7 +307,7 @@ class Vote:
             return False
         # A sidecar abstains from a check for which it has no source. But any sidecar can see a working
         # majority, so it still contradicts the claim that there is none.
-        if check.name in received.assessment.abstains and not check.means_no_majority:
+        if check.name in received.assessment.abstains and not check.meaning.claims_no_majority:
             return False
         # A server that is down hears no leader anyway, so its sidecar can't know that there is one.
         if check is NO_LEADER and self.is_down(reporter):
@@ -402,7 +404,7 @@ class Vote:
 
         These are the missing voters, or else the ends of the broken links.
         """
-        if not check.about_voters:
+        if not check.meaning.about_voters:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):

@@ -107,7 +107,8 @@ def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
     faults = (
         problem.since
         for problem in problems
-        if problem.check.lowers_tolerance and problem.since + problem.raise_after >= outage.since - MAX_GAP
+        if problem.check.meaning.lowers_tolerance
+        and problem.since + problem.raise_after >= outage.since - MAX_GAP
     )
     return min((outage.since - (_UNNOTICED if outage.check is LEADER_UNRESPONSIVE else 0.0), *faults))
 

@@ -87,7 +87,7 @@ def state():
 @pytest.mark.parametrize(
     ("whole", "ticket", "is_taken"),
     [
-        *(("quorum_at_risk", check.name, True) for check in CHECKS if check.lowers_tolerance),
+        *(("quorum_at_risk", check.name, True) for check in CHECKS if check.meaning.lowers_tolerance),
         ("quorum_at_risk not_following", "peer_unreachable loopback", True),
         ("quorum_at_risk not_following", "address_changed id_twice", True),
         ("quorum_at_risk not_following", "node_removed", True),

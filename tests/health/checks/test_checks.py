@@ -807,7 +807,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired, tickets
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", *tickets]
     assert view.ending[0].effect == f"{WRITES_WORK}."
-    last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.keep_firing
+    last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.delivery.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
         assert (("quorum_at_risk", "") in story.health.exported.series) is published

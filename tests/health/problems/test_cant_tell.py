@@ -206,7 +206,7 @@ def fired(case, size=3):
 
 
 def test_each_check_with_a_source_has_a_case():
-    with_source = {check.name for check in CHECKS if check.needs or check.can_tell}
+    with_source = {check.name for check in CHECKS if check.detection.needs or check.detection.can_tell}
     assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
 
 
