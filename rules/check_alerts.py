@@ -6,7 +6,8 @@ import textwrap
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
-from raft_exporter.health.alerts.repair import PAGE_RANGE, ending_repair
+from raft_exporter.health.alert_timers import PAGE_RANGE
+from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN

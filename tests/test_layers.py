@@ -21,19 +21,8 @@ LAYERS: Final = (
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
 HEALTH: Final = (
-    *(
-        "__init__",
-        "inputs",
-        "history",
-        "voters",
-        "checks",
-        "problems",
-        "verdict",
-        "maintenance",
-        "outage_watch",
-        "absences",
-    ),
-    *("alerts", "pipeline", "advice"),
+    *("__init__", "alert_timers", "inputs", "history", "voters", "checks", "problems", "verdict"),
+    *("maintenance", "outage_watch", "absences", "alerts", "pipeline", "advice"),
 )
 """The steps of health/ in the order of its data flow. A module imports from no later step."""
 

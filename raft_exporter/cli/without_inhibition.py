@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Mapping
 from typing import Any, Final
 
-from raft_exporter.health.alerts.repair import PAGE_RANGE
+from raft_exporter.health.alert_timers import PAGE_RANGE
 from raft_exporter.health.checks import CHECK_OF_ALERT
 from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES, InhibitRule, Reach
 

@@ -7,20 +7,13 @@ restart time. The input is the problems in the ledger.
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import Final
 
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alert_timers import SURELY_SCRAPED
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.problem import Phase, Problem
-
-_SURELY_SCRAPED: Final = 65.0
-"""Seconds after which an outage that this sidecar only suspects counts as having paged.
-
-The slowest scrape (60 s) and one evaluation of the rules (5 s) can miss a shorter suspicion. A proven outage
-needs no such wait, because its alert is exported for long enough anyway.
-"""
 
 
 class OutageWatch:
@@ -63,7 +56,7 @@ class OutageWatch:
         lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
         if self._lasts:
             self.began_at, self.seen_at = self.began_at if lasted else inputs.now, inputs.now
-            if is_proven or has_started or inputs.now - self.began_at >= _SURELY_SCRAPED:
+            if is_proven or has_started or inputs.now - self.began_at >= SURELY_SCRAPED:
                 self.paged_at = inputs.now
         was_down = self.is_cold_start or is_server_down(inputs) or inputs.leader.exists is False
         self.is_cold_start = was_down and not self._has_seen_leader

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from raft_exporter.health.alerts.prometheus_series import GROUP_WAIT, OUTAGE_HELD
+from raft_exporter.health.alert_timers import GROUP_WAIT, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED

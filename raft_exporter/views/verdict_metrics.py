@@ -8,11 +8,11 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Callable, Iterator
 from functools import lru_cache
-from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH, AlertSeries
+from raft_exporter.health.alerts.weight import OUTVOTED
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
@@ -22,12 +22,6 @@ from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing_label, short
 from raft_exporter.views.text_format import Family, Sample
-
-_DISSENT: Final = 0.5
-"""The value of ``raft_cluster_alert`` for a problem that the other sidecars do not confirm.
-
-It does not raise the alert of its check, but only RaftReportersDisagree.
-"""
 
 
 class VerdictMetrics:
@@ -119,10 +113,10 @@ class VerdictMetrics:
             words = titles[key], texts[key], *_in_two_labels(problem.step), resolutions[key]
             incident = missing_label(problem), "" if main == key else main[0]
             about = _about(problem.check, problem.peer_label, short(problem.name))
-            yield (*about, *words, *incident), series.weight
+            yield (*about, *words, *incident), series.weight.value
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
             name = short(problem.peer and self._state.name_of(problem.peer))
-            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", "", ""), _DISSENT
+            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", "", ""), OUTVOTED
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)

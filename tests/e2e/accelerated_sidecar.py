@@ -3,16 +3,18 @@
 import runpy
 
 from raft_exporter.cluster import member
-from raft_exporter.health.alerts import prometheus_series
+from raft_exporter.health import alert_timers
 
 SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
+_SHORTENED = (
+    *("HELD", "OUTAGE_HELD", "MUTED_HELD", "SHORTEST_OUTAGE_ALERT"),
+    *("WAIT_FOR_DETAILS", "GROUP_WAIT", "EXPORTER_DOWN_EVALUATION"),
+)
 
 if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED
-    prometheus_series.HELD /= SPEED
-    prometheus_series.OUTAGE_HELD /= SPEED
-    prometheus_series.MUTED_HELD /= SPEED
-    prometheus_series.SHORTEST /= SPEED
-    prometheus_series.GROUP_WAIT /= SPEED
+    # The other modules read these times when they are imported, which happens below.
+    for name in _SHORTENED:
+        setattr(alert_timers, name, getattr(alert_timers, name) / SPEED)
     runpy.run_module("raft_exporter.demo.network", run_name="__main__", alter_sys=True)

@@ -38,7 +38,7 @@ def sent(sidecars, seconds):
     for _ in range(seconds):
         for node in sidecars.run(1).stories.keys() - sidecars.stopped:
             health = sidecars[node].health
-            found |= {key for key, series in health.exported.series.items() if series.weight >= 2}
+            found |= {key for key, series in health.exported.series.items() if series.weight.value >= 2}
             found |= {key for key, problem in health.ledger.open.items() if problem.notifies}
     return {" ".join(key).strip() for key in found}
 

@@ -52,7 +52,7 @@ def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, second
     story.run(seconds, StatusLost(sealed=True), every=1)
     (series,) = story.health.exported.series.values()
     assert series.problem.title.startswith("Writes may be blocked. vault-2 is sealed, and all other servers")
-    assert 2 < series.weight < 3
+    assert 2 < series.weight.value < 3
     assert story.verdict().unknown.startswith(series.problem.title[:70])
     assert story.verdict().unknown.endswith(series.problem.step)
 

@@ -7,7 +7,7 @@ import pytest
 
 from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
 from lab.programs import find
-from raft_exporter.health.alerts.prometheus_series import HELD, OUTAGE_HELD
+from raft_exporter.health.alert_timers import HELD, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.problems.inhibition import is_inhibited
 from tests.rules import rulebook

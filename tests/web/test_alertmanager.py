@@ -16,6 +16,8 @@ from msgspec.structs import replace
 
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.alerts.prometheus_series import AlertSeries
+from raft_exporter.health.alerts.weight import TextRank, Weight
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.runtime.errors import StartError
@@ -26,12 +28,13 @@ from tests.cluster.story import agreed
 from tests.serving import closed_port
 from tests.waiting import until
 
+FOUND = Weight(Witness.MOST_REPORTS, TextRank.FOUND)
 DOWN = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
 OFFLINE = AlertSeries(
-    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."), 4.3, 0.0, 30.0, 90.0
+    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."), FOUND, 0.0, 30.0, 90.0
 )
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
-LOST = AlertSeries(agreed(QUORUM_LOST), 4.3, 0.0, 0.0)
+LOST = AlertSeries(agreed(QUORUM_LOST), FOUND, 0.0, 0.0)
 ALERTS = [{"labels": {}}]
 
 

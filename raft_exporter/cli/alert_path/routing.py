@@ -64,7 +64,7 @@ class Route(Struct):
 _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
 
 
-class InhibitRule(Struct):
+class ConfiguredInhibitRule(Struct):
     """An inhibit rule: while a source fires, the targets that share its ``equal`` labels send nothing."""
 
     source_matchers: tuple[str, ...] = ()
@@ -114,7 +114,7 @@ class Routing(Struct):
 
     receivers: list[dict[str, Any]]
     route: Route = field(default_factory=Route)
-    inhibit_rules: tuple[InhibitRule, ...] = ()
+    inhibit_rules: tuple[ConfiguredInhibitRule, ...] = ()
 
     def integrations(self) -> dict[str, Counter[str]]:
         """Return the integrations of each receiver."""

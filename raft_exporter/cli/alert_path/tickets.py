@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from raft_exporter.cli.alert_path.routing import AlertLabels, InhibitRule, Routing
+from raft_exporter.cli.alert_path.routing import AlertLabels, ConfiguredInhibitRule, Routing
 
 _OURS: Final = {"alertname", "check", "cluster", "peer"}
 """The labels whose equal values show that two alerts belong together.
@@ -29,7 +29,7 @@ def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[s
             )
 
 
-def _lets_unrelated_alert_hide(rule: InhibitRule, ticket: AlertLabels) -> bool:
+def _lets_unrelated_alert_hide(rule: ConfiguredInhibitRule, ticket: AlertLabels) -> bool:
     """Return whether the rule can inhibit a ticket because of an alert about something else.
 
     A label in ``equal`` that both alerts lack counts as equal. So ``equal: [instance]`` does not protect a

@@ -3,20 +3,15 @@
 The input is the notices: the problems of the verdict with their mutes and texts. The metrics and the direct
 alerts to Alertmanager both read the resulting series.
 
-The value of a series is its weight. The whole part is a :class:`Witness` level, which says how much the
-sidecar knows, and 2 or more raises the alert. A sidecar that is alone or sees no leader only has a suspicion,
-which a higher ``raft_cluster_witness`` of another sidecar overrules. So a sidecar that is cut off raises
-nothing while the others answer, and reports a lost quorum if they don't. The fraction decides whose text the
-rules use: 0.1 to 0.4 while the problem lasts, and 0.05 or 0.06 after its end.
-
 A series can outlast its problem, and is then "held". For how long follows from two goals:
 
 - An alert that Alertmanager has sent stays for a while, so that a relapse sends no second notification.
 - An alert that Alertmanager has not sent must end before the alert that inhibits it. Otherwise, Alertmanager
   would send it after the repair.
 
-The sidecar can't ask Alertmanager what it has sent. It predicts that from ``group_wait``, and from the
-inhibit rules in ``problems/inhibit_rules.py``.
+The sidecar can't ask Alertmanager what it has sent. It predicts that from the inhibit rules in
+``problems/inhibit_rules.py``, and from the times in ``health/alert_timers.py``. ``weight.py`` explains the
+value of a series. docs/development/architecture.md draws its states, under "The life of an alert".
 """
 
 from __future__ import annotations
@@ -29,8 +24,20 @@ from msgspec.structs import replace
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import FIRST_REPORTS
+from raft_exporter.health.alert_timers import (
+    EXPORTER_DOWN_EVALUATION,
+    GROUP_WAIT,
+    HELD,
+    MUTED_HELD,
+    OUTAGE_HELD,
+    QUIET_AFTER_MUTE,
+    QUIET_AFTER_OUTAGE,
+    SHORTEST_OUTAGE_ALERT,
+    WAIT_FOR_DETAILS,
+)
 from raft_exporter.health.alerts.notifications import Notices, if_no_writes
 from raft_exporter.health.alerts.resolution import TEST_ENDED, Resolutions
+from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
@@ -42,53 +49,6 @@ from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.vote import is_most
 from raft_exporter.health.verdict.write_meter import Measurement
 
-HELD = 60.0
-"""Seconds for which a delivered alert is still exported after its problem has ended.
-
-If the problem returns within this time, the alert has never stopped firing, and no new notification is sent.
-"""
-OUTAGE_HELD = 20.0
-"""Seconds for which the alert of an outage is still exported after the outage has ended.
-
-This is shorter than ``HELD``, because that page inhibits the other alerts, and their advice is needed as soon
-as writes work.
-"""
-MUTED_HELD = 35.0
-"""Seconds for which an alert that can inhibit others is still exported after an override has muted it.
-
-The inhibited alerts must end first. If one of them outlasted the inhibiting alert even briefly, Alertmanager
-would send it.
-"""
-SHORTEST = 60.0
-"""The longest scrape interval that the alerts allow for, in seconds.
-
-The alert of an outage is exported for at least this long, so that no scrape misses it, unless another page is
-waiting for its end. And a sidecar that lacks the details of a ticket waits this long, so that Prometheus
-first scrapes the sidecar that has them.
-"""
-GROUP_WAIT = 30.0
-"""Alertmanager's ``group_wait`` for tickets: the seconds from the start of an alert to its notification.
-
-A ticket that has fired for this long without being inhibited counts as sent.
-"""
-_UNMUTED: Final = 10.0
-"""Seconds after the end of a mute in which its problem starts no new alert.
-
-The member may be back already, and the problem about to end.
-"""
-_MENDING: Final = 30.0
-"""Seconds after the end of an outage's alert in which voters that are still rejoining raise no new page."""
-_HELD_WEIGHT: Final = 0.05
-"""The fraction in the weight of a series whose problem has ended.
-
-The rules use the text of the series with the highest weight. So any sidecar at the same level that still has
-the problem (0.1 to 0.4) wins.
-"""
-_REPAIRED_WEIGHT: Final = 0.06
-"""The fraction in the weight of an ended series, once this sidecar has seen that writes work.
-
-It is above ``_HELD_WEIGHT``, so that the rules prefer this sidecar's newer text.
-"""
 LABEL_LENGTH: Final = 200
 """The maximum length of a label value, in characters.
 
@@ -102,8 +62,8 @@ class AlertSeries(NamedTuple):
     """One series of ``raft_cluster_alert``, which exports one problem. All times are observed times."""
 
     problem: Problem
-    weight: float
-    """The value of the series: a ``Witness`` level, plus a fraction that ranks this sidecar's text."""
+    weight: Weight
+    """The value of the series: how much this sidecar knows, and how good its text is."""
     since: float
     """When the sidecar began to export the series."""
     fired_at: float
@@ -138,7 +98,7 @@ class AlertSeries(NamedTuple):
     @property
     def is_suspicion(self) -> bool:
         """Whether the series comes from a sidecar that was alone, so that another sidecar can overrule it."""
-        return self.weight < Witness.STARTING
+        return self.weight.level < Witness.STARTING
 
     @property
     def is_delivered(self) -> bool:
@@ -166,7 +126,7 @@ class ExportedAlerts:
         """
         self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
-        """When each problem was last muted, if that was within the last ``_UNMUTED`` seconds."""
+        """When each problem was last muted, if that was within the last ``QUIET_AFTER_MUTE`` seconds."""
         self._relayed_since: dict[Key, float] = {}
         """Since when this sidecar holds back each problem whose details only another sidecar knows."""
         self._outage_at = NEVER
@@ -199,7 +159,7 @@ class ExportedAlerts:
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
         self._missed = others if now - self._blind_at < FIRST_REPORTS else self._missed & others
-        self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < _UNMUTED}
+        self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < QUIET_AFTER_MUTE}
         relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
         # First treat each series that is still held as ended. The loop then revives those whose problem goes
@@ -281,7 +241,8 @@ class ExportedAlerts:
         if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
         resolution = self.resolutions.of(problem, inputs, verdict) if series.has_ended else ""
-        weight = int(series.weight) + _REPAIRED_WEIGHT if resolution and verdict.writes else series.weight
+        is_repaired = bool(resolution and verdict.writes)
+        weight = Weight(series.weight.level, TextRank.REPAIRED) if is_repaired else series.weight
         return series._replace(resolution=resolution, weight=weight)
 
     def _still_inhibiting(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
@@ -290,10 +251,9 @@ class ExportedAlerts:
         A delivered alert that can inhibit others stays for ``MUTED_HELD`` seconds, so that those end first.
         """
         series = self.series.get(muted)
-        stays = (
-            series and series.is_delivered and muted[0] in INHIBITING and now - series.fired_at < MUTED_HELD
-        )
-        return {muted: series} if series and stays else {}
+        if series is None or not series.is_delivered or muted[0] not in INHIBITING:
+            return {}
+        return {muted: series} if now - series.fired_at < MUTED_HELD else {}
 
     def _series(
         self, problem: Problem, level: Witness, departed: Sequence[tuple[str, ...]], now: float
@@ -303,13 +263,11 @@ class ExportedAlerts:
         ``level`` is the whole part of the weight. An existing series goes on with its labels, unless the
         problem names a further missing voter: that starts a new alert.
         """
-        # The rules use the text with the highest weight. So the tenths are higher if this sidecar has found
-        # the problem itself (+0.2), and if it knows the cause (+0.1).
-        weight = level + (1 + 2 * problem.own + (problem.cause is not None)) / 10
+        weight = Weight(level, TextRank.of(problem))
         earlier = self.series.get(problem.key)
         # Just after an outage, ``quorum_at_risk`` gets no series if its voters are on their way back. A page
         # that Alertmanager has already sent keeps its series.
-        ends_outage = problem.is_rejoining and now - self._outage_at < _MENDING
+        ends_outage = problem.is_rejoining and now - self._outage_at < QUIET_AFTER_OUTAGE
         is_over = ends_outage and not (earlier and earlier.is_delivered)
         if problem.waits_for or is_over:
             return None
@@ -318,7 +276,7 @@ class ExportedAlerts:
                 problem=_with_labels_of(earlier.problem, problem), weight=weight, fired_at=now
             )
         # A new alert waits while another sidecar can export it with more details, and just after a mute.
-        is_due = now - self._relayed_since.get(problem.key, NEVER) >= SHORTEST
+        is_due = now - self._relayed_since.get(problem.key, NEVER) >= WAIT_FOR_DETAILS
         if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
         return None
@@ -366,8 +324,8 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     - If Alertmanager has not sent it, it ends with its problem too, or it would be sent after the repair.
       :func:`_inhibited_ticket_held_until` has one exception.
     - An alert that is not about writes stays for ``HELD``, plus the ``held_longer`` of its check.
-    - An outage stays for ``OUTAGE_HELD`` after writes work again. It also stays for ``SHORTEST`` in total,
-      unless another page is waiting for its end.
+    - An outage stays for ``OUTAGE_HELD`` after writes work again. It also stays for
+      ``SHORTEST_OUTAGE_ALERT`` in total, unless another page is waiting for its end.
 
     For example, the quorum is lost for 6 s, and its alert is exported for 60 s. But if a voter is still down,
     the alert ends about 20 s after the outage, so that RaftQuorumAtRisk can page.
@@ -382,7 +340,10 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     is_next_due = any(
         each.pages and each.notifies and not each.check.affects_writes for each in notices.problems
     )
-    return max(series.last_doubt + OUTAGE_HELD, NEVER if is_next_due else series.since + SHORTEST)
+    after_repair = series.last_doubt + OUTAGE_HELD
+    if is_next_due:
+        return after_repair
+    return max(after_repair, series.since + SHORTEST_OUTAGE_ALERT)
 
 
 def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
@@ -397,7 +358,7 @@ def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, Aler
     if series.problem.pages or key[0] not in INHIBITING or series.fired_at - series.since < GROUP_WAIT:
         return NEVER
     inhibiting = (other.held_until for other in present.values() if is_inhibited(key, other.problem.key))
-    return min(series.fired_at + GROUP_WAIT, max(inhibiting, default=NEVER) - GROUP_WAIT)
+    return min(series.fired_at + EXPORTER_DOWN_EVALUATION, max(inhibiting, default=NEVER) - GROUP_WAIT)
 
 
 def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
@@ -427,7 +388,7 @@ def _awaits_details(problem: Problem, notices: Notices) -> bool:
     """Return whether this sidecar delays an alert, so that a better informed sidecar exports it first.
 
     Alertmanager sends a ticket with its first text. If only one sidecar can detect the problem, only that one
-    knows the details, so the others wait for ``SHORTEST`` seconds.
+    knows the details, so the others wait for ``WAIT_FOR_DETAILS`` seconds.
 
     A ticket that inhibits another one does not wait.
 
@@ -467,7 +428,7 @@ def _ended(series: AlertSeries) -> AlertSeries:
     """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
     problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
-    return series._replace(problem=problem, weight=int(series.weight) + _HELD_WEIGHT)
+    return series._replace(problem=problem, weight=Weight(series.weight.level, TextRank.ENDED))
 
 
 def _if_it_persists(problem: Problem) -> str:
@@ -496,7 +457,7 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
     return any(
         is_part(key, other)
         and whole.since - part.since < GROUP_WAIT
-        and int(whole.weight) >= int(part.weight)
+        and whole.weight.level >= part.weight.level
         for other, whole in series.items()
     )
 

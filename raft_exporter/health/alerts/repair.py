@@ -10,19 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from enum import IntEnum
 from math import inf
-from typing import Final
 
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alert_timers import PAGE_RANGE
 from raft_exporter.health.checks.check import SETTLES_IN, HealthCheck, Key
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.inhibition import INHIBITABLE, INHIBITING
 from raft_exporter.health.verdict.verdict import Verdict
-
-PAGE_RANGE: Final = 210
-"""Seconds for which the rule of a page keeps the last sample of a silent sidecar.
-
-The rule of a ticket keeps it for a shorter time.
-"""
 
 
 class Repair(IntEnum):

@@ -27,7 +27,10 @@ from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.standing import Standing, Voter
 
 _KEPT: Final = 120.0
-"""Seconds for which the ledger keeps a resolved problem. Its alert ends within this time."""
+"""Seconds for which the ledger keeps a resolved problem.
+
+The problem's alert ends within this time: the longest hold is ``HELD``, plus the 45 s of ``two_clusters``.
+"""
 
 
 class Ledger:

@@ -4,7 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
+from raft_exporter.health.alert_timers import OUTAGE_HELD
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.checks.quorum import enough_of
 from raft_exporter.health.inputs.durations import rounded_up
 from tests.cluster.story import N1, N2
@@ -74,7 +75,7 @@ def test_the_page_of_an_outage_keeps_its_step_and_awaits_the_election():
     assert resolutions(without(sidecars, seconds=8), *LOST) == {
         "Writes work again, after less than a minute. All voters work."
     }
-    assert sidecars["n1"].health.exported.series[LOST].weight > held.weight
+    assert sidecars["n1"].health.exported.series[LOST].weight.value > held.weight.value
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,8 @@ from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
 from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP, OUTAGE_HELD
+from raft_exporter.health.alert_timers import OUTAGE_HELD
+from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable

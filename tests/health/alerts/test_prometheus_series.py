@@ -24,7 +24,7 @@ def firing(sidecars, scraped=None):
     stories = [sidecars[node] for node in scraped or sidecars.stories.keys() - sidecars.stopped]
     best = max(map(sight, stories))
     found = (each for story in stories for each in story.health.exported.series.values())
-    return {" ".join(each.problem.key).strip() for each in found if each.weight > best}
+    return {" ".join(each.problem.key).strip() for each in found if each.weight.value > best}
 
 
 def page(sidecars):

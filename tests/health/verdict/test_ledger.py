@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import (
     UnverifiedProblem,
 )
 from raft_exporter.cluster.states import State
-from raft_exporter.health.alerts.prometheus_series import MUTED_HELD
+from raft_exporter.health.alert_timers import MUTED_HELD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable

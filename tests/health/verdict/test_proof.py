@@ -55,7 +55,7 @@ def exported(story):
     return {
         series.problem.check.name
         for series in found
-        if series.weight > witness and series.problem.check.severity == "critical"
+        if series.weight.value > witness and series.problem.check.severity == "critical"
     }
 
 
