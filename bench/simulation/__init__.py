@@ -1,11 +1,12 @@
 """Simulates clusters with random faults, and compares the sidecars' answers with the truth.
 
 The runs have three or five voters, writes, maintenances with clocks that differ, sidecars without reports,
-and firewalls. A fifth of them have an incident of about two minutes, in which sidecars die, pause and
-restart, and hosts reboot. Others have unannounced restarts, outages in bursts, slow links, or a lasting fault
-that loses a witness. Most have a restart time of 45 s. The sidecars run the product's code until their last
-alert has ended. ``lab.delivery`` models the way to the receiver: scrapes every 5, 15 and 60 s, a
-``group_wait`` of 1 and 30 s, with and without direct alerts.
+and firewalls. Some have non-voters, or a sidecar that lacks the restart time and the write probe of the
+others. A fifth of them have an incident of about two minutes, in which sidecars die, pause and restart, and
+hosts reboot. Others have unannounced restarts, outages in bursts, slow links, or a lasting fault that loses a
+witness. Most have a restart time of 45 s. The sidecars run the product's code until their last alert has
+ended. ``lab.delivery`` models the way to the receiver: scrapes every 5, 15 and 60 s, a ``group_wait`` of 1
+and 30 s, with and without direct alerts.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:

@@ -114,7 +114,7 @@ def _no_permission(world: World, history: Answers) -> Iterator[Violation]:
         return
     for node, answers in history.answers.items():
         last = [each for each in answers if each.at > world.until - NOTICED]
-        if not any(each.safe >= set(script.nodes) for each in last):
+        if not any(each.safe >= set(script.members) for each in last):
             yield Violation(Invariant.NO_PERMISSION, f"{node}, at the end")
 
 

@@ -62,7 +62,7 @@ def _is_routine(script: Script) -> bool:
     faults = list(_faults(script))
     are_restarts = all(any((each.began, each.ended) in of[each.name] for of in restarts) for each in faults)
     overlap = any(a.name != b.name and a.overlaps(b.began, b.ended) for a, b in combinations(faults, 2))
-    return bool(script.restart_time) and are_restarts and not overlap
+    return bool(script.shortest_restart_time) and are_restarts and not overlap
 
 
 def _title(alert: Alert) -> str:
@@ -91,7 +91,7 @@ def _faults(script: Script) -> Iterator[Span]:
         *(script.host_down, script.host_paused, script.sidecar_down, script.sidecar_frozen),
         script.low_disk,
     )
-    for node in script.nodes:
+    for node in script.members:
         spans = [span for faults in of_nodes for span in faults[node]]
         for links in (script.cut, script.bursts):
             spans += [span for way, times in links.items() if node in way for span in times]

@@ -105,7 +105,7 @@ def ask(world: World, until: float) -> Answers:
 
     def read_all(now: float) -> None:
         sidecars, exports = running(now), answers.exports
-        for phase, node in enumerate(world.script.nodes):
+        for phase, node in enumerate(world.script.members):
             if now % SCRAPE_INTERVAL == phase:
                 exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
         exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
@@ -141,9 +141,12 @@ class _Sidecar(Sidecar):
         super().__init__(simulation, node, now, ends, kept)
         self._reader = Reader(self.state, self._health)
         script = self.world.script
-        self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=script.restart_time)
+        is_plain = node in script.plain_sidecars
+        restart_time = 0.0 if is_plain else script.restart_time
+        self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=restart_time)
         first = now + self._phase * write_probe.INTERVAL
-        self._probe = SimulatedWriteProbe(self.world, self.raft, node, first) if script.write_probe else None
+        has_probe = script.write_probe and not is_plain
+        self._probe = SimulatedWriteProbe(self.world, self.raft, node, first) if has_probe else None
         self._low_disk = Spans(script.low_disk[node])
         self._now, self._planned = now, simulation.planned
         events = EventRecorder(EventLog(1), self._wall, lambda _: None)

@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
@@ -58,9 +59,17 @@ class FaultKind(StrEnum):
     SLOW_LINKS = "packets take 100 to 800 ms"
     LOW_DISK = "disk nearly full"
     WRITE_PROBE = "the sidecars have the write probe"
+    NON_VOTERS = "joined as non-voters"
+    PLAIN_SIDECAR = "sidecar without the restart time and the write probe"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
+_SETTINGS: Final = {
+    *(FaultKind.THREE_VOTERS, FaultKind.NON_VOTERS, FaultKind.NO_REPORTS, FaultKind.PLAIN_SIDECAR),
+    *(FaultKind.WRITES, FaultKind.WRITE_PROBE, FaultKind.NO_STORE, FaultKind.RESTART_TIME),
+    FaultKind.SHARED_OVERRIDES,
+}
+"""What holds for the whole simulation."""
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
 _REBOOT: Final = 5.0
 """The least seconds that a host without power needs to start again."""
@@ -121,6 +130,8 @@ class Fault(Struct, frozen=True):
         (start, end), what = self.span, str(self.kind)
         if self.kind in _ALWAYS or not self.nodes:
             return what
+        if self.kind in {FaultKind.NON_VOTERS, FaultKind.PLAIN_SIDECAR}:
+            return f"{' and '.join(self.nodes)}: {what}"
         if self.ports:
             action = "rejects" if self.rejects else "drops"
             what += f" of the first {action} {' and '.join(self.ports)}, {' and '.join(self.directions)}"
@@ -145,6 +156,13 @@ def random_faults(seed: int) -> list[Fault]:
     start, end = faults[0].span
     faults += [_fault(rng, nodes, victim, start, end + _AFTER) for _ in range(rng.choice((0, 1, 1, 2, 2, 2)))]
     return [*faults, *_circumstances(rng, nodes)]
+
+
+def failure_of(rng: random.Random, node: str, voters: Sequence[str], latest: float) -> Fault:
+    """Return a short failure of one node, or of its link to a voter, that starts before ``latest``."""
+    fault = _fault(rng, (node, *voters), node, _START, latest)
+    other = (rng.choice(voters),) if fault.kind in _TWO_NODES else ()
+    return replace(fault, nodes=(node, *other))
 
 
 def _long_incident(rng: random.Random) -> Iterator[Fault]:
@@ -235,7 +253,12 @@ def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
     """Return the script with these faults. It ends after ``until`` seconds."""
     script = Script(until=until, seed=seed)
     for fault in faults:
-        (_add_failure if fault.kind in _FAILURES else _add_circumstance)(script, fault)
+        if fault.kind in _FAILURES:
+            _add_failure(script, fault)
+        elif fault.kind in _SETTINGS:
+            _add_setting(script, fault)
+        else:
+            _add_circumstance(script, fault)
     return script
 
 
@@ -273,14 +296,28 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
                 for source, target in ways
                 for port in fault.ports
             ]
-        case FaultKind.NO_REPORTS:
-            script.without_reports.update(fault.nodes)
         case FaultKind.MAINTENANCE:
             script.maintenances[fault.nodes[0]] = fault.span
         case FaultKind.CLOCK_BEHIND:
             script.clock_steps[fault.nodes[0]].append((0.0, -8.0))
+        case FaultKind.SLOW_LINKS:
+            script.slow_links.append(fault.span)
+        case FaultKind.LOW_DISK:
+            script.low_disk[fault.nodes[0]].append(fault.span)
+        case FaultKind.REQUESTS_FAIL:
+            script.requests_fail[fault.nodes[0]].append(fault.span)
+
+
+def _add_setting(script: Script, fault: Fault) -> None:
+    match fault.kind:
         case FaultKind.THREE_VOTERS:
             script.nodes = NODES[:3]
+        case FaultKind.NON_VOTERS:
+            script.nodes, script.non_voters = NODES[:3], fault.nodes
+        case FaultKind.NO_REPORTS:
+            script.without_reports.update(fault.nodes)
+        case FaultKind.PLAIN_SIDECAR:
+            script.plain_sidecars.update(fault.nodes)
         case FaultKind.WRITES | FaultKind.WRITE_PROBE:  # the entries of the probe make the logs grow too
             script.writes = True
             script.write_probe |= fault.kind is FaultKind.WRITE_PROBE
@@ -288,13 +325,7 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.has_store = False
         case FaultKind.RESTART_TIME:
             script.restart_time = RESTART_TIME
-        case FaultKind.SLOW_LINKS:
-            script.slow_links.append(fault.span)
-        case FaultKind.LOW_DISK:
-            script.low_disk[fault.nodes[0]].append(fault.span)
-        case FaultKind.REQUESTS_FAIL:
-            script.requests_fail[fault.nodes[0]].append(fault.span)
-        case _:
+        case FaultKind.SHARED_OVERRIDES:
             script.shares_overrides = True
 
 

@@ -41,7 +41,7 @@ def _fault_of(world: World, message: Heard, blocked: Spans) -> Spans:
 
 
 def _out(world: World, node: str) -> Spans:
-    """Return when a voter does no work: it is down, hung or cut off from all others."""
+    """Return when a member does no work: it is down, hung or cut off from all others."""
     cut_off = Spans([(0.0, world.until)])
     for other in set(world.script.nodes) - {node}:
         cut_off = cut_off.common(Spans(world.script.cut[node, other]))
@@ -49,4 +49,6 @@ def _out(world: World, node: str) -> Spans:
 
 
 def _is_back_in_time(world: World, node: str) -> bool:
-    return all(end - start < world.script.restart_time for start, end in world.down[Service.RAFT][node])
+    return all(
+        end - start < world.script.shortest_restart_time for start, end in world.down[Service.RAFT][node]
+    )

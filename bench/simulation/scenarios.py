@@ -9,14 +9,24 @@ from typing import Final
 from msgspec.structs import replace
 
 from bench.shared.simulator.script import NODES, Service
-from bench.simulation.random_faults import INTERRUPTIONS, LONG_INCIDENT, Fault, FaultKind, random_faults
+from bench.simulation.random_faults import (
+    INTERRUPTIONS,
+    LONG_INCIDENT,
+    Fault,
+    FaultKind,
+    failure_of,
+    random_faults,
+)
 from lab.judges.history import RESTART_TIME
 
 _LOST_WITNESS: Final = 0.12
 _SHORT_OUTAGES: Final = 0.03
 _NEW_USER: Final = 0.7
 _WRITE_PROBE: Final = 0.5
+_PLAIN_SIDECAR: Final = 0.2
 """Shares of the simulations."""
+_NON_VOTERS: Final = 0.35
+"""The share of the clusters with three voters that also have one or two non-voters."""
 
 _LASTING: Final = (5.0, 220.0)
 _NOTIFIED: Final = 105.0
@@ -28,7 +38,25 @@ _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE
 def scenario(seed: int) -> list[Fault]:
     """Return the faults and the settings of a simulation."""
     has_probe = random.Random(f"write probe {seed}").random() < _WRITE_PROBE
-    return [*_without_probe(seed), *[Fault(FaultKind.WRITE_PROBE, ())] * has_probe]
+    faults = [*_without_probe(seed), *[Fault(FaultKind.WRITE_PROBE, ())] * has_probe]
+    return [*faults, *_differences(random.Random(f"differences {seed}"), faults)]
+
+
+def _differences(rng: random.Random, faults: Sequence[Fault]) -> Iterator[Fault]:
+    """Yield what makes the members of a cluster unlike each other: non-voters, and other settings.
+
+    In a cluster whose members are all alike, code that confuses members with voters gives right answers. So
+    does code that takes the longest restart time in place of the shortest one.
+    """
+    voters = NODES[:3] if _THREE in faults else NODES
+    if _THREE in faults and rng.random() < _NON_VOTERS:
+        non_voters = NODES[3 : rng.choice((4, 5))]
+        yield Fault(FaultKind.NON_VOTERS, non_voters)
+        if rng.random() < 0.5:
+            yield failure_of(rng, non_voters[0], voters, max(fault.span[1] for fault in faults))
+    has_settings = any(fault.kind in {FaultKind.RESTART_TIME, FaultKind.WRITE_PROBE} for fault in faults)
+    if has_settings and rng.random() < _PLAIN_SIDECAR:
+        yield Fault(FaultKind.PLAIN_SIDECAR, (rng.choice(voters),))
 
 
 def _without_probe(seed: int) -> list[Fault]:

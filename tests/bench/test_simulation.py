@@ -102,7 +102,7 @@ def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
         faults = scenario(seed)
         kinds |= {each.kind for each in faults}
         assert all(each.span[1] < end_of(faults) - 10 for each in faults)
-        assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).nodes) for each in faults)
+        assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).members) for each in faults)
     assert kinds == set(FaultKind)
 
 

@@ -75,8 +75,9 @@ class Cluster:
     def __init__(self, world: World) -> None:
         self.world = world
         self.history = History()
-        self._nodes, self._majority = world.script.nodes, world.script.majority
-        self._logs = dict.fromkeys(self._nodes, (1, 1))
+        self._voters, self._majority = world.script.nodes, world.script.majority
+        self._members = world.script.members
+        self._logs = dict.fromkeys(self._members, (1, 1))
         self._rng = random.Random(f"raft {world.script.seed}")
         self._heap: list[tuple[float, int, Callable[..., None], tuple[object, ...]]] = []
         self._pushed = 0
@@ -89,7 +90,7 @@ class Cluster:
     def play(self, until: float) -> History:
         """Run the simulation until a time in seconds, with n1 as first leader, and return the history."""
         down = self.world.down[Service.RAFT]
-        for node in self._nodes:
+        for node in self._members:
             for dies, returns in down[node]:
                 self._push(dies, self._die, node)
                 self._push(returns, self._start, node)
@@ -143,8 +144,13 @@ class Cluster:
             self._push(due, self._check, node, epoch)
             return
         self._election_timeout[node] = self._rng.uniform(H, 2 * H)
+        if node not in self._voters:
+            # A non-voter forgets its leader, but starts no election.
+            self._set(node, Role.FOLLOWER, self._state(node).term, "")
+            self._push(self._now + self._election_timeout[node], self._check, node, epoch)
+            return
         self._set(node, Role.CANDIDATE, self._state(node).term, "")
-        if sum(self._votes(voter, node) for voter in self._nodes) >= self._majority:
+        if sum(self._votes(voter, node) for voter in self._voters) >= self._majority:
             self._push(self._now + self._rng.uniform(0.01, 0.03), self._elect, node, epoch)
         else:
             self._push(self._now + self._election_timeout[node], self._check, node, epoch)
@@ -153,7 +159,7 @@ class Cluster:
         if self._deferred(self._elect, node, epoch):
             return
         if self._state(node).role is Role.CANDIDATE and not any(
-            self._state(other).leader and self._votes(other, node, asked=False) for other in self._nodes
+            self._state(other).leader and self._votes(other, node, asked=False) for other in self._voters
         ):
             self._lead(node)
         else:
@@ -173,13 +179,13 @@ class Cluster:
     def _replicate(self, step: int) -> None:
         """Let each leader append the writes of the client, copy its log, and commit it with a majority."""
         world, now, committing = self.world, self._now, ""
-        working = [node for node in self._nodes if world.works(node, now)]
+        working = [node for node in self._members if world.works(node, now)]
         for leader in (node for node in working if self._state(node).role is Role.LEADER):
             following = (each for each in working if self._state(each)[2:] == self._state(leader)[2:])
             stored = [each for each in following if each == leader or world.reaches(leader, each, now)]
             last, committed = self._logs[leader]
             last += world.script.writes and step % 2
-            if len(stored) >= self._majority:
+            if sum(each in self._voters for each in stored) >= self._majority:
                 last = committed = max(last, *(self._logs[each][0] for each in stored))
                 committing = leader
             self._logs |= dict.fromkeys(stored, (last, committed))
@@ -188,9 +194,9 @@ class Cluster:
         self._push((step + 1) * STEP, self._replicate, step + 1)
 
     def _lead(self, node: str) -> None:
-        term = max(self._state(each).term for each in self._nodes) + 1
+        term = max(self._state(each).term for each in self._voters) + 1
         self._set(node, Role.LEADER, term, node)
-        for peer in self._nodes:
+        for peer in self._members:
             if peer != node:
                 self._replied[node, peer] = self._now
                 self._epochs.pop((node, peer), None)
@@ -213,7 +219,9 @@ class Cluster:
         if runs > self._now:
             self._push(runs + _LEASE / 5, self._hold_lease, node, term)
             return
-        reached = sum(self._now - self._replied[node, peer] <= _LEASE for peer in self._nodes if peer != node)
+        reached = sum(
+            self._now - self._replied[node, peer] <= _LEASE for peer in self._voters if peer != node
+        )
         if reached + 1 < self._majority:
             self._step_down(node, term)
         else:

@@ -95,6 +95,8 @@ class Script:
     """When each packet takes 100 to 800 ms."""
     nodes: tuple[str, ...] = NODES
     """The voters."""
+    non_voters: tuple[str, ...] = ()
+    """The members that get the log, but neither vote nor count for a majority."""
     firewalls: list[Firewall] = field(default_factory=list)
     without_reports: set[str] = field(default_factory=set)
     """The nodes whose sidecars fetch no reports."""
@@ -109,7 +111,19 @@ class Script:
     has_store: bool = True
     """Whether a sidecar that restarts finds its saved state."""
     restart_time: float = 0.0
-    """``cluster.restart_time`` of all sidecars."""
+    """``cluster.restart_time`` of the sidecars."""
+    plain_sidecars: set[str] = field(default_factory=set)
+    """The nodes whose sidecars have neither the restart time nor the write probe, as after an upgrade."""
+
+    @property
+    def members(self) -> tuple[str, ...]:
+        """The voters and the non-voters."""
+        return self.nodes + self.non_voters
+
+    @property
+    def shortest_restart_time(self) -> float:
+        """The time for which no restart may page. If the sidecars differ, the shortest time wins."""
+        return 0.0 if self.plain_sidecars else self.restart_time
 
     @property
     def majority(self) -> int:
@@ -119,7 +133,7 @@ class Script:
     @property
     def uses_reports(self) -> bool:
         """False if all sidecars have turned reports off. If only one fetches none, it is misconfigured."""
-        return not self.without_reports.issuperset(self.nodes)
+        return not self.without_reports.issuperset(self.members)
 
     def power_off(self, node: str, span: Span) -> None:
         """Switch a host off. Its node and its sidecar start shortly after the host."""

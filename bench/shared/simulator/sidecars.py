@@ -29,6 +29,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     SidecarPaused,
     StatusLost,
+    Suffrage,
 )
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.saved_state import Memory
@@ -81,7 +82,7 @@ class Simulation:
 
     def run(self) -> StateHistory:
         """Run the simulation."""
-        for node in self.world.script.nodes:
+        for node in self.world.script.members:
             for start, end in self.world.down[Service.SIDECAR][node].gaps(self.world.until):
                 self.at(start, self._starter(node, end))
         heap, until = self._heap, self.world.until
@@ -133,7 +134,7 @@ class Sidecar:
     ) -> None:
         self.simulation, self.node, self.ends = simulation, node, ends
         self.world, self.raft, self.history = simulation.world, simulation.raft, simulation.history
-        self.nodes = self.world.script.nodes
+        self.nodes = self.world.script.members
         self.kept = kept
         self._saved_at = now
         self._rng = random.Random(f"{self.world.script.seed} {node} {now}")
@@ -229,7 +230,11 @@ class Sidecar:
 
     def _hello(self, now: float) -> None:
         self._observed(NodeIdentity(id=self.node, address=f"{self.node}:7000", heartbeat_timeout=H), now)
-        servers = tuple(Server(id=node, address=f"{node}:7000") for node in self.nodes)
+        suffrages = dict.fromkeys(self.world.script.non_voters, Suffrage.NONVOTER)
+        servers = tuple(
+            Server(id=node, address=f"{node}:7000", suffrage=suffrages.get(node, Suffrage.VOTER))
+            for node in self.nodes
+        )
         self._observed(Configuration(servers=servers, index=1), now)
         self._last_status_at = now
         self._status(self.world.epoch(self.node, Service.RAFT, now), now)
