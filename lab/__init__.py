@@ -7,6 +7,7 @@
 | start nodes of the demo, which need only milliseconds | ``raftnodes.cluster`` |
 | run the package and servers under a real systemd | ``machines`` |
 | get the scrape job and the rules of Getting started | ``guide`` |
+| follow Getting started on those hosts | ``walkthrough`` |
 | cause a fault | ``faults`` |
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |

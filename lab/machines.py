@@ -23,7 +23,7 @@ import yaml
 from msgspec.structs import replace
 
 from lab.commits import extract
-from lab.network import Network, inside
+from lab.network import SUBNET, Network, inside
 from lab.programs import ENDS_WITH_PARENT, find
 from lab.releases import LAST_RELEASE
 from lab.servers.cluster import Cluster
@@ -49,7 +49,7 @@ class Machine(Process):
     """The host with a number in a network. It sees ``home`` and the ``programs`` at the same paths."""
 
     def __init__(self, network, number, home, programs):
-        self.namespace = network.namespace(number)
+        self.network, self._number, self.namespace = network, number, network.namespace(number)
         self.address, self.root = network.address(number), home / f"machine-{number}"
         trees = [
             each for each in map(Path("/sys/fs/cgroup").joinpath, ("systemd", "unified")) if each.exists()
@@ -111,6 +111,16 @@ class Machine(Process):
         """Wait until ``systemctl reboot`` has ended the container. Then start it, with its enabled units."""
         require(f"{self.name} shuts down", lambda: not self.running, 0.2)
         self.stop()
+        self.power_on()
+
+    def power_off(self) -> None:
+        """End all processes at once. The other hosts get no answer, not even a reset."""
+        self.network.set_connected(self._number, connected=False)
+        self.stop()
+
+    def power_on(self) -> None:
+        """Start a host that is off, with its enabled units."""
+        self.network.set_connected(self._number, connected=True)
         super().start()
         self.until_booted()
         self.run("systemctl start --no-block multi-user.target")
@@ -206,9 +216,9 @@ class _Hosts:
     """The machines as the network of one cluster. Another cluster can have the same ones."""
 
     has_own_hosts = False
-    address = staticmethod(Network.address)
 
-    def __init__(self, first):
+    def __init__(self, network, first):
+        self.address = network.address
         self.add_host = itertools.count(first).__next__
 
 
@@ -220,7 +230,7 @@ class UnitCluster(Cluster):
         self._prepare = prepare
         home.mkdir()
         chosen = replace(VARIANTS["getting-started"], voters=len(machines), token=False, **variant)
-        super().__init__(system, chosen, home, network=_Hosts(min(self._machines)))
+        super().__init__(system, chosen, home, network=_Hosts(machines[0].network, min(self._machines)))
 
     def new_server(self):
         server = super().new_server()
@@ -279,15 +289,17 @@ class UnitCluster(Cluster):
 
 
 @contextmanager
-def booted(count, home, *systems):
+def booted(count, home, *systems, subnet=SUBNET, further=()):
     """Yield machines that have the programs of some systems, and the package in /root.
 
+    They have the numbers from 1 to ``count``, and those in ``further``.
     Meanwhile, the calling thread is in their network, at the address of ``Network.outside``.
     """
     programs = [Path(find(SYSTEMS[system].program)) for system in systems]
     package = os.environ.get("PACKAGE") or _package(ROOT, home, "/srv/checkout")
-    with Network(count) as network, inside(network.outside), ExitStack() as stack:
-        machines = [Machine(network, number, home, programs) for number in range(1, count + 1)]
+    numbers = [*range(1, count + 1), *further]
+    with Network(max(numbers), subnet) as network, inside(network.outside), ExitStack() as stack:
+        machines = [Machine(network, number, home, programs) for number in numbers]
         for machine in machines:
             stack.callback(machine.stop)
             machine.start()

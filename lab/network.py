@@ -15,6 +15,8 @@ from lab.programs import MissingError, find
 from raft_exporter.demo.ports import free_ports
 
 SIDECAR_PORT: Final = 19641
+SUBNET: Final = "198.18.0"
+"""The first three bytes of each host's address, unless the network has its own."""
 
 _HOSTS_MAC: Final = "02:00:00:00:00"
 """The start of the MAC address of each host. The last byte is its number."""
@@ -96,8 +98,8 @@ class Network:
 
     has_own_hosts = True
 
-    def __init__(self, count: int = 0) -> None:
-        self._ip = find("ip")
+    def __init__(self, count: int = 0, subnet: str = SUBNET) -> None:
+        self._ip, self._subnet = find("ip"), subnet
         self._first_hosts = count
         self._hosts: list[int] = []
         self._name = f"rxc{os.getpid()}-{next(_NUMBERS)}"
@@ -122,10 +124,9 @@ class Network:
         """Return the name of the host's network namespace."""
         return f"{self._name}-{host}"
 
-    @staticmethod
-    def address(host: int) -> str:
+    def address(self, host: int) -> str:
         """Return the IP address of a host."""
-        return f"198.18.0.{host}"
+        return f"{self._subnet}.{host}"
 
     def command(self, host: int, command: Iterable[str]) -> list[str]:
         """Return the command line that runs ``command`` on a host, in the same process."""

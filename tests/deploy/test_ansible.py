@@ -15,7 +15,7 @@ import yaml
 from lab.machines import booted
 from lab.programs import BUILD, find, need
 from lab.waiting import require, within
-from tests.systems.test_getting_started import clusters_on, monitoring, scrape_job, set_up
+from lab.walkthrough import clusters_on, monitoring, scrape_job, set_up
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "ansible"
 ROLE = FOLDER / "roles" / "raft_exporter"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from lab.network import Network, inside
+from lab.network import SUBNET, inside
 from lab.raftnodes.switched_network import SwitchedNetwork
 from raft_exporter.demo.cluster import DemoNode
 from tests.integration.scrape import until_probed, until_reason, until_state
@@ -10,7 +10,7 @@ from tests.integration.standalone_sidecar import StandaloneSidecar
 
 pytestmark = pytest.mark.lab
 
-PEER = f"n1={Network.address(1)}:7000"
+PEER = f"n1={SUBNET}.1:7000"
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ import pytest
 
 from lab.machines import booted
 from lab.waiting import require
-from tests.systems.test_getting_started import INSTALL, SETUP, clusters_on
+from lab.walkthrough import INSTALL, SETUP, clusters_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("namespaces")]
 

@@ -5,8 +5,7 @@ import trustme
 
 from lab.machines import booted
 from lab.waiting import require
-from raft_exporter import __version__
-from tests.systems.test_getting_started import (
+from lab.walkthrough import (
     DOCTOR,
     INSTALL,
     clusters_on,
@@ -16,6 +15,7 @@ from tests.systems.test_getting_started import (
     send_test_alert,
     set_up,
 )
+from raft_exporter import __version__
 
 
 @pytest.mark.part("packages")

@@ -11,7 +11,7 @@ import yaml
 
 from lab.machines import booted
 from lab.waiting import require
-from tests.systems.test_getting_started import (
+from lab.walkthrough import (
     DOCTOR,
     INSTALL,
     JOIN_FILE,

@@ -12,7 +12,7 @@ import yaml
 
 from lab.machines import PYTHON, booted
 from lab.waiting import require
-from tests.systems.test_getting_started import DOCTOR, INSTALL, JOIN_FILE, clusters_on
+from lab.walkthrough import DOCTOR, INSTALL, JOIN_FILE, clusters_on
 from tests.systems.test_setup import CONFIG, JOIN, YES, refusal, tokens
 from tests.systems.test_setup_by_hand import ROOT, blocks
 

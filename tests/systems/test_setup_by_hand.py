@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from lab.certificates import Certificates
 from lab.home import Home
-from lab.network import Network, inside
+from lab.network import SUBNET, Network, inside
 from lab.programs import find
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import EXAMPLE, EXAMPLES
@@ -32,7 +32,7 @@ PAGE = (ROOT / "docs" / "getting-started.md").read_text()
 BY_HAND = (
     (ROOT / "docs" / "installation.md").read_text().partition("\n## Set up by hand")[2].partition("\n## ")[0]
 )
-HOST = Network.address(1)
+HOST = f"{SUBNET}.1"
 PATIENCE = 60.0
 
 

@@ -10,10 +10,10 @@ import pytest
 from lab.machines import booted, on_workstation, released_package
 from lab.programs import find_oldest
 from lab.waiting import require
+from lab.walkthrough import INSTALL, JOIN_FILE, clusters_on
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.runtime.secret import Secret
-from tests.systems.test_getting_started import INSTALL, JOIN_FILE, clusters_on
 from tests.systems.test_setup import CONFIG, JOIN, YES, api_of, refusal, tokens
 from tests.systems.test_setup_again import FOLDER, copy_of, with_command
 from tests.systems.test_year import recipe

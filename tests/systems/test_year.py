@@ -10,9 +10,7 @@ import pytest
 from lab.machines import booted, on_workstation, released_package
 from lab.timeline import Timeline
 from lab.waiting import require, within
-from lab.writer import Writer
-from raft_exporter import __version__
-from tests.systems.test_getting_started import (
+from lab.walkthrough import (
     INSTALL,
     RELOAD,
     RULES,
@@ -23,6 +21,8 @@ from tests.systems.test_getting_started import (
     set_up,
     write_job,
 )
+from lab.writer import Writer
+from raft_exporter import __version__
 from tests.systems.test_setup_by_hand import ROOT, blocks
 
 pytestmark = [pytest.mark.part("year"), pytest.mark.usefixtures("namespaces")]
