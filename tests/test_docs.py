@@ -10,7 +10,6 @@ import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
-from functools import cache
 from pathlib import Path
 
 import click
@@ -27,8 +26,8 @@ from raft_exporter.demo.ports import free_ports
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
 from tests.integration.scrape import PATIENCE
+from tests.markdown import BLOCK, ROOT, anchors
 
-ROOT = Path(__file__).resolve().parents[1]
 DOCS = sorted((ROOT / "docs").rglob("*.md"))
 PAGES = [
     *(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md")),
@@ -36,7 +35,6 @@ PAGES = [
     *DOCS,
     *sorted((ROOT / "deploy").rglob("*.md")),
 ]
-BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 SECURITY = (ROOT / "docs" / "security.md").read_text()
 
 pages = pytest.mark.parametrize("page", PAGES, ids=lambda path: str(path.relative_to(ROOT)))
@@ -44,16 +42,6 @@ pages = pytest.mark.parametrize("page", PAGES, ids=lambda path: str(path.relativ
 
 def blocks(text: str, *languages: str) -> list[str]:
     return [content for language, content in BLOCK.findall(text) if language in languages]
-
-
-@cache
-def anchors(path: Path) -> set[str]:
-    """Return the anchors that GitHub creates for the headings of a page."""
-    found = set()
-    for heading in re.findall(r"^#+ (.+)$", BLOCK.sub("", path.read_text()), re.MULTILINE):
-        words = re.sub(r"\[([^]]+)\]\([^)]*\)", r"\1", heading).lower()
-        found.add(re.sub(r"[^\w\- ]", "", words).replace(" ", "-"))
-    return found
 
 
 @pages

@@ -19,7 +19,7 @@ from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.views.member_metrics import MemberMetrics
 from raft_exporter.web.alertmanager import RecentErrors
 from tests.rules.rulebook import ALERTS
-from tests.test_sidecar import H, config, running
+from tests.running_sidecar import H, config, running
 from tests.waiting import until
 
 ALERT = "RaftExporterInternalError"

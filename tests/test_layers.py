@@ -12,8 +12,8 @@ from typing import Final
 
 import pytest
 
-ROOT = Path(__file__).parents[1]
-PACKAGE = ROOT / "raft_exporter"
+from tests.package_files import PACKAGE, ROOT, modules
+
 LAYERS: Final = (
     *("__main__", "cli", "demo", "sidecar", "web", "views", "storage", "sources", "config"),
     *("health", "cluster", "runtime", "__init__"),
@@ -42,11 +42,6 @@ WITHOUT_IO = {
     "shlex",
     "typing",
 }
-
-
-@cache
-def modules() -> list[Path]:
-    return sorted(PACKAGE.rglob("*.py"))
 
 
 def name_of(path: Path) -> str:
@@ -189,6 +184,16 @@ def test_a_benchmark_imports_no_other_benchmark(name):
 def test_only_tests_import_tests_and_the_lab_imports_no_benchmark(folder, forbidden):
     files = (ROOT / folder).rglob("*.py")
     assert not {module.split(".")[0] for path in files for module in imports(path)} & forbidden
+
+
+def test_no_module_imports_a_test_module():
+    """What several tests need stands in a module that is named for it."""
+    found = [
+        f"{path.relative_to(ROOT)}: {module}"
+        for path in (ROOT / "tests").rglob("*.py")
+        for module in re.findall(r"(?m)^ *(?:from|import) (tests\b.*\btest_\w+).*", path.read_text())
+    ]
+    assert found == []
 
 
 def test_no_type_of_the_package_has_the_name_of_another_one():

@@ -1,9 +1,3 @@
-import json
-import subprocess
-import sys
-from pathlib import Path
-from typing import Any
-
 import pytest
 
 from bench.detection import command as detection
@@ -12,8 +6,8 @@ from bench.shared.real_detectors import StateChange, state_changes
 from bench.shared.summary import Spread, percentile, ratio, spread, table
 from lab.programs import find
 from raft_exporter.cluster.states import State
+from tests.bench.commands import last_line
 
-REPOSITORY = Path(__file__).resolve().parents[2]
 LOG = """\
 ts=2026-11-20T10:00:00.250Z level=info logger=raft_exporter.sidecar msg=serving urls=http://127.0.0.1:1
 ts=2026-11-20T10:00:01.500Z level=info logger=raft_exporter.sidecar msg="member state changed" \
@@ -23,23 +17,6 @@ peer=n2 before=online after=suspect reason=refused
 ts=2026-11-20T10:00:03.000Z level=info logger=raft_exporter.sidecar msg="member state changed" \
 peer=n2 before=suspect after=off"""
 TEN_O_CLOCK = 1795168800.0
-
-
-def last_line(module: str, *arguments: str) -> dict[str, Any]:
-    done = subprocess.run(
-        [sys.executable, "-m", f"bench.{module}", *arguments],
-        cwd=REPOSITORY,
-        capture_output=True,
-        text=True,
-        timeout=120,
-        check=False,
-    )
-    assert done.returncode == 0, done.stderr
-    *before, last = done.stdout.splitlines()
-    assert before[0].startswith("| ")
-    result = json.loads(last)
-    assert isinstance(result, dict)
-    return result
 
 
 def reports(**reported: list[tuple[float, str, State]]) -> dict[str, list[StateChange]]:

@@ -9,7 +9,7 @@ from bench.footprint.command import Figure, compare, lay_out, series
 from bench.shared.checkout import baseline_source
 from lab.programs import find
 from raft_exporter.runtime.errors import DemoError
-from tests.bench.test_bench import last_line
+from tests.bench.commands import last_line
 
 
 @pytest.mark.parametrize(

@@ -10,10 +10,9 @@ from bench.simulation.needed import endless_alerts, history_of, needless_notific
 from bench.simulation.random_faults import Fault, FaultKind, script_of
 from lab.delivery.setups import FASTEST, deliver
 from lab.judges.belief import first_messages
+from tests.bench.settings import RESTART_TIME, THREE
 from tests.cluster.story import examples
-from tests.lab.test_delivery import exported
-
-THREE, RESTART_TIME = Fault(FaultKind.THREE_VOTERS, ()), Fault(FaultKind.RESTART_TIME, ())
+from tests.lab.exports import exported
 
 
 def opened(history, label):

@@ -21,7 +21,7 @@ from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import Outcome, ProbeResult, Role
 from raft_exporter.cluster.states import Reason, State
-from tests.bench.test_bench import last_line
+from tests.bench.commands import last_line
 
 OFF: Span = (20.0, 60.0)
 ONLINE, OFFLINE, SUSPECT = State.ONLINE, State.OFFLINE, State.SUSPECT

@@ -12,7 +12,7 @@ from bench.simulation.random_faults import Fault, FaultKind, end_of, script_of
 from bench.simulation.repairs import false_repairs
 from bench.simulation.scenarios import scenario
 from lab.judges.belief import Heard
-from tests.bench.test_notifications import RESTART_TIME, THREE
+from tests.bench.settings import RESTART_TIME, THREE
 
 LASTING = 5, 220
 CLOSED_PORT = Fault(FaultKind.FIREWALL, ("n1", "n2", "n3"), LASTING, (Service.RAFT,), directions=("in",))

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.cli.commands import failure, printed, run
-from tests.config.test_web_file import locked
+from tests.config.keys import locked
 from tests.web.tls import CA
 
 

@@ -16,7 +16,7 @@ import pytest
 import requests
 from msgspec.structs import replace
 
-from raft_exporter.cli.diagnosis import host_state, log_file, programs, restarts, service
+from raft_exporter.cli.diagnosis import host, host_state, log_file, programs, restarts, service
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Check, Event, Events
 from raft_exporter.views.cluster_view import HealthView
@@ -443,3 +443,22 @@ def test_errors_from_long_before_the_problem_stay_off_the_screen(doctor, since_s
     health = HealthView("warning", (replace(offline_check("n3"), since_seconds=since_seconds),))
     text = "".join(doctor("[ERROR] old", "alfa", "bravo", health=health))
     assert ("before the problem began" in text, "[ERROR] old" not in text) == (is_old, is_old)
+
+
+@examples(
+    ("blocks_and_inodes", "is_full"),
+    {
+        "space and inodes": ("1000000 4096 65536 60000", False),
+        "no space": ("0 4096 65536 60000", True),
+        "no inode": ("1000000 4096 65536 0", True),
+        "a file system that counts no inodes, like Btrfs": ("1000000 4096 0 0", False),
+    },
+)
+def test_the_data_disk_is_full_without_space_or_without_inodes(
+    tmp_path, monkeypatch, blocks_and_inodes, is_full
+):
+    (tmp_path / "stat").write_text(f"#!/bin/sh\necho {blocks_and_inodes}\n")
+    (tmp_path / "stat").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    changes = host.HostChanges(service.HostService(""), 0.0).read("", "/srv/vault", with_journal=False)
+    assert ("the data disk is full" in {each.text for each in changes}) is is_full

@@ -8,7 +8,7 @@ from rich.console import Console
 
 from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.own_steps import reworded
-from tests.views.test_recovery import member
+from tests.web.fake_sidecar import member
 
 
 def shown(parts, width=120):

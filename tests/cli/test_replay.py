@@ -41,7 +41,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
-from tests.storage.test_evidence_log import WALL, Sidecar, alive
+from tests.storage.sidecar import WALL, Sidecar, alive
 
 SERVERS = (N1, N2, N3, N4)
 PEERS = tuple(server.id for server in SERVERS)

@@ -21,7 +21,7 @@ from raft_exporter.storage.evidence_log import EvidenceLog
 from raft_exporter.views.api_responses import Check, Checkup
 from raft_exporter.views.cluster_view import HealthView
 from tests.cli.commands import run
-from tests.cli.test_probe import node
+from tests.cli.raft_ports import node
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member, offline_check, overridden
 
 HOSTILE = "[/x][red][fd00::2]:8300:key:\x1b[31m\x9b2J\u202e\nn1"

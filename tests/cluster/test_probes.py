@@ -262,3 +262,10 @@ def test_an_answer_without_an_index_keeps_the_last_one(story):
     story.take(probe("n3", last_log_index=7), probe("n3", term=4, last_log_index=None), at=1.0)
     member = story.table.members["n3"]
     assert (member.term, member.last_log_index) == (4, 7)
+
+
+def test_an_older_reading_does_not_replace_the_index_of_an_idle_member(story):
+    member = story.table.members["n3"]
+    for index, at in ((20, 1.0), (20, 9.0), (15, 5.0)):
+        member.add_log(index, at)
+    assert (member.last_log_index, member.log_at) == (20, 9.0)

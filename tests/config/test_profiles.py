@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS, SYSTEM_NAMES
 from raft_exporter.health.inputs.profile import GO_SERVICE
-from tests.views.test_recovery import lost, member, steps, view
+from tests.views.recovery_plans import lost, steps, view
+from tests.web.fake_sidecar import member
 
 HEALTH = Path(__file__).parents[2] / "raft_exporter" / "health"
 

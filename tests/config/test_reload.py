@@ -35,7 +35,7 @@ from raft_exporter.config.schema import (
 from raft_exporter.runtime.dns_lookups import MAX_LOOKUPS, LookupThreads
 from raft_exporter.runtime.errors import ConfigError, RaftExporterError, StartError
 from raft_exporter.sidecar import Sidecar
-from tests.test_sidecar import RaftPort, configuration, connect_observer, states
+from tests.running_sidecar import RaftPort, configuration, connect_observer, states
 from tests.waiting import until
 
 H = 0.3

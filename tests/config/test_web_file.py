@@ -9,13 +9,13 @@ from typing import Any
 import bcrypt
 import pytest
 import trustme
-from cryptography.hazmat.primitives import serialization
 
 from raft_exporter.config import web_file
 from raft_exporter.config.protection import check_kept
 from raft_exporter.config.server_tls import _SUITES, server_context
 from raft_exporter.config.web_file import MAX_COST, WebSettings, load
 from raft_exporter.runtime.errors import ConfigError
+from tests.config.keys import locked
 
 HASH = bcrypt.hashpw(b"hush", b"$2b$04$abcdefghijklmnopqrstuu").decode()
 
@@ -204,13 +204,6 @@ async def test_only_the_configured_tls_versions_are_accepted(write, authority, v
 
 
 # errors
-
-
-def locked(key: bytes) -> bytes:
-    """The same key, with a passphrase."""
-    found = serialization.load_pem_private_key(key, None)
-    form = serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8
-    return found.private_bytes(*form, serialization.BestAvailableEncryption(b"hush"))
 
 
 def check_faults(path, expected):

@@ -3,13 +3,11 @@
 import os
 import re
 import subprocess
-from pathlib import Path
 
 import pytest
-import yaml
 
-ROOT = Path(__file__).parents[2]
-PACKAGE = yaml.safe_load((ROOT / "deploy/packages/nfpm.yaml").read_text())
+from tests.deploy.package import PACKAGE, ROOT
+
 FILES = {
     "etc/raft-exporter/raft-exporter.yml",
     "var/lib/raft-exporter/raft-exporter.db",

@@ -4,13 +4,11 @@ import os
 import signal
 import subprocess
 from contextlib import suppress
-from pathlib import Path
 
 import pytest
-import yaml
 
-EXAMPLE = Path(__file__).parents[2] / "deploy/kubernetes/example/statefulset.yaml"
-_, CONTAINER = yaml.safe_load(EXAMPLE.read_text())["spec"]["template"]["spec"]["containers"]
+from tests.deploy.example_container import CONTAINER
+
 WAITS = "exec tail -f /dev/null"
 
 

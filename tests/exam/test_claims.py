@@ -4,7 +4,7 @@ from lab.judges.claims import contradictions, denies_writes
 from lab.judges.history import Replication, Rule
 from lab.timeline import Span
 from tests.cluster.story import examples
-from tests.exam.test_judge import SERVERS, broken, history, page
+from tests.exam.made_up_histories import SERVERS, broken, history, page
 
 NO_LEADER = "The cluster has no leader. No writes are possible."
 LOST = "The cluster needs 2 of its 3 voters, and has 1."

@@ -7,7 +7,7 @@ from lab.judges.history import Alert, Message, Rule
 from lab.judges.judge import violations
 from lab.timeline import Span
 from tests.exam import month
-from tests.exam.test_judge import END, broken, history
+from tests.exam.made_up_histories import END, broken, history
 
 IN_THE_STEP, IN_SEVERAL_STEPS = (60, 80, 100, 120), (10, 20, 30, 120)
 

@@ -7,32 +7,15 @@ import pytest
 
 from lab.judges.belief import Heard
 from lab.judges.emergencies import ongoing
-from lab.judges.history import Alert, Poll, Replication, Rule
+from lab.judges.history import Alert, Poll, Rule
 from lab.judges.judge import violations
 from lab.timeline import Span
+from tests.exam.made_up_histories import END, SERVERS, broken, history, outage, page, readings, ticket
 from tests.exam.raft_logs import RaftLogs
-from tests.exam.test_judge import END, SERVERS, broken, history, page, ticket
 
 FIVE = (*SERVERS, "n4", "n5")
 NO_PAGE, GAP = [Rule.PAGE_FOLLOWS], [Rule.PAGE_STAYS]
 LOST, NO_LEADER = "RaftQuorumLost", "RaftNoLeader"
-
-
-def outage(ended=300, **records):
-    return history((SERVERS, 100, ended), **records)
-
-
-def readings(ended=300, missing=("n2",), members=SERVERS, starts=()):
-    """The ``missing`` members store nothing from the time 100 on, and start at the times ``starts``."""
-    return [
-        Replication(
-            time,
-            set(members),
-            missing=set(missing if 100 <= time <= ended else ()),
-            catching_up=set(missing if time in starts else ()),
-        )
-        for time in range(0, END, 2)
-    ]
 
 
 @pytest.mark.parametrize(

@@ -5,43 +5,12 @@ from pathlib import Path
 
 import pytest
 
-from lab.judges.history import Alert, History, Promise, Readback, Replication, Rule, Step
-from lab.judges.judge import CLAIMS_OF_NO_WRITES, violations
+from lab.judges.history import Alert, History, Promise, Readback, Replication, Rule
+from lab.judges.judge import CLAIMS_OF_NO_WRITES
 from lab.timeline import Span
 from lab.writer import Write
 from raft_exporter.health.checks.check import NO_WRITES
-
-SERVERS = ("n1", "n2", "n3")
-END = 1500
-
-
-def history(*failures, routine=False, tolerance=1, **records):
-    """Return two writes per second through each server. ``failures`` are (servers, began, ended)."""
-
-    def works(server, time):
-        return not any(server in servers and began <= time < ended for servers, began, ended in failures)
-
-    writes = [
-        Write(server, tick / 2, tick / 2 + 0.1, acknowledged=works(server, tick / 2))
-        for tick in range(2 * END)
-        for server in SERVERS
-    ]
-    step = Step("step", 50, 200, routine=routine, tolerance=tolerance)
-    return History(writes=writes, steps=[step], **records)
-
-
-def page(name, began, ended=inf, summary=""):
-    return Alert(name, began, ended, severity="critical", summary=summary, notified=began + 1)
-
-
-def ticket(name, began, ended=inf, summary=""):
-    return Alert(name, began, ended, summary=summary, notified=began + 1)
-
-
-def broken(history, now=END):
-    """Return the broken rules, except those of test_needed.py."""
-    counting = {Rule.NEEDS_A_PERSON, Rule.ONLY_ONCE, Rule.NOT_AFTER_THE_REPAIR}
-    return [each.rule for each in violations(history, now) if each.rule not in counting]
+from tests.exam.made_up_histories import END, SERVERS, broken, history, page, ticket
 
 
 @pytest.mark.parametrize(

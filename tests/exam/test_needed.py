@@ -7,7 +7,7 @@ from lab.judges.history import Alert, Poll, Rule
 from lab.judges.judge import violations
 from lab.timeline import Span
 from tests.cluster.story import examples
-from tests.exam.test_judge import history, page, ticket
+from tests.exam.made_up_histories import history, page, ticket
 
 AT_RISK, LOST, OFFLINE = "RaftQuorumAtRisk", "RaftQuorumLost", "RaftPeerOffline"
 DOWN = [Span("n1", 60, 190)]

@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Role, StatusLost, WriteResult
+from raft_exporter.cluster.evidence import Role, StatusLost, Suffrage, WriteResult
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.inputs.write_probe import WriteProbeLog
@@ -19,7 +19,15 @@ class Sidecars:
 
     servers = FIVE
 
-    def __init__(self, size=3, *, writes=False):
+    def __init__(self, size=3, *, writes=False, non_voters=0):
+        """``size`` is the number of voters. With three, the first non-voter is n4."""
+        others = (
+            replace(each, suffrage=Suffrage.NONVOTER) for each in self.servers[size : size + non_voters]
+        )
+        self.servers, size = (
+            (*self.servers[:size], *others, *self.servers[size + non_voters :]),
+            size + non_voters,
+        )
         self.stories = {each.id: Story(*self.servers[:size], node=each) for each in self.servers[:size]}
         self.now, self.leader, self.writes = 0.0, "n1", writes
         self.logs = dict.fromkeys(self.stories, 10)
@@ -47,6 +55,12 @@ class Sidecars:
 
     def __getitem__(self, node):
         return self.stories[node]
+
+    def configure(self, *nodes, **settings):
+        """Change the settings of some sidecars, or of all."""
+        for node in nodes or self.stories:
+            self[node].sidecar = replace(self[node].sidecar, **settings)
+        return self
 
     def block(self, node, result=refused, *, ways=("in", "out"), reports=False):
         """Put a firewall before the Raft port of a node, and with ``reports`` also before its sidecar."""
@@ -181,12 +195,13 @@ class Sidecars:
 class ProbingSidecars(Sidecars):
     """These sidecars have the write probe. By default, it works through each server that follows a leader."""
 
-    def __init__(self, size=3, *, probing=None):
-        self.probes = {node: WriteProbeLog() for node in probing or (each.id for each in self.servers[:size])}
+    def __init__(self, size=3, *, probing=None, non_voters=0):
+        members = (each.id for each in self.servers[: size + non_voters])
+        self.probes = {node: WriteProbeLog() for node in probing or members}
         self.results = {}
         """The result of the probe through each server, if it is not the default. None: it gets no answer."""
         self._open = set()
-        super().__init__(size, writes=True)
+        super().__init__(size, writes=True, non_voters=non_voters)
 
     def restart(self, node, *, store=False):
         self.probes |= {node: WriteProbeLog()} if node in self.probes else {}

@@ -8,9 +8,8 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
+from tests.health.restarts import PAGE, lose_quorum, sent, waiting
 from tests.health.sidecars import Sidecars
-
-PAGE = {"quorum_at_risk", "peer_offline n3"}
 
 
 class WithTls(Sidecars):
@@ -23,24 +22,6 @@ class WithTls(Sidecars):
                 yield each
             elif self.now.is_integer():  # so that a report can come before or after a probe
                 yield probe(each.peer, Outcome.BAD_ANSWER)
-
-
-def waiting(seconds=40.0, size=3):
-    sidecars = Sidecars(size)
-    for story in sidecars.stories.values():
-        story.sidecar = SidecarStatus(restart_time=seconds)
-    return sidecars
-
-
-def sent(sidecars, seconds):
-    """Return all problems that any sidecar sends, to Prometheus or directly, within some seconds."""
-    found = set()
-    for _ in range(seconds):
-        for node in sidecars.run(1).stories.keys() - sidecars.stopped:
-            health = sidecars[node].health
-            found |= {key for key, series in health.exported.series.items() if series.weight.value >= 2}
-            found |= {key for key, problem in health.ledger.open.items() if problem.notifies}
-    return {" ".join(key).strip() for key in found}
 
 
 def members(sidecars, *servers):
@@ -113,10 +94,6 @@ def test_one_sidecar_without_the_setting_notifies_as_without_it():
     sidecars = waiting()
     sidecars["n2"].sidecar, sidecars.dead = SidecarStatus(), {"n3"}
     assert sent(sidecars, 18) == PAGE
-
-
-def lose_quorum(sidecars):
-    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
 
 
 def fill_disk(sidecars):

@@ -6,8 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.inputs.introduction import PresumedMember
 from tests.cluster.story import unanswered, unreachable
-from tests.health.test_absences import PAGE, lose_quorum, sent, waiting
-from tests.health.test_new_pod import alerts, new_pod
+from tests.health.restarts import PAGE, alerts, lose_quorum, new_pod, sent, waiting
 
 RESTART_TIME = 30.0
 

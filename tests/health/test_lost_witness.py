@@ -3,16 +3,14 @@
 import random
 
 import pytest
-from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import refused
-from tests.health.checks.test_forwarding import FAILS
-from tests.health.test_absences import waiting
+from tests.health.faults import FAILS, GIB, set_free_disk
+from tests.health.restarts import waiting
 
 PAGE, TICKET = ("leader_unresponsive", "n1"), ("disk_full_soon", "n3")
-GIB = 2**30
 
 
 def close_leaders_port(sidecars):
@@ -30,11 +28,6 @@ def break_forwarding(sidecars):
 def fill_disk(sidecars):
     set_free_disk(sidecars, GIB // 10).run(63)
     return TICKET
-
-
-def set_free_disk(sidecars, free):
-    sidecars["n3"].sidecar = replace(sidecars["n3"].sidecar, free_disk=free)
-    return sidecars
 
 
 def repair(sidecars):

@@ -5,23 +5,7 @@ import pytest
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.introduction import PresumedMember
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from tests.cluster.story import Story
-
-SEALED = {"node_failure": "sealed", "node_error": "the node is sealed", "host": "vault-2"}
-
-
-def new_pod(seconds, **status):
-    story = Story.without_node()
-    story.table.inputs.up["node"] = False
-    story.sidecar = SidecarStatus(**SEALED | status)
-    story.run(seconds, StatusLost(sealed=True), every=1)
-    return story
-
-
-def alerts(story):
-    problems = (series.problem for series in story.health.exported.series.values())
-    return {(each.check.name, each.peer_label, each.name) for each in problems if not each.pages}
+from tests.health.restarts import alerts, new_pod
 
 
 def test_a_sealed_server_is_left_to_the_sidecars_that_report_it():

@@ -7,7 +7,7 @@ import pytest
 from raft_exporter.health.maintenance import Maintenance
 from tests.cluster.story import probe, unreachable
 from tests.health.sidecars import Sidecars
-from tests.health.verdict.test_verdict import as_released
+from tests.health.verdict.earlier_reports import as_released
 
 
 def all_reserved(sidecars, seconds):

@@ -15,7 +15,7 @@ from raft_exporter.demo.ports import free_ports
 from tests.integration.kernel import descriptors, memory
 from tests.integration.observer_lines import line
 from tests.integration.scrape import Scrape
-from tests.test_sidecar import RaftPort
+from tests.running_sidecar import RaftPort
 from tests.waiting import until
 
 pytestmark = pytest.mark.part("other")

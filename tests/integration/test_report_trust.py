@@ -27,8 +27,8 @@ from raft_exporter.sidecar import Sidecar
 from raft_exporter.sources.sidecars.proof import HEADER, verify_request
 from raft_exporter.sources.sidecars.report import encode
 from tests.serving import serving
-from tests.sources.sidecars.test_fetcher import always, http
-from tests.sources.sidecars.test_trust import to_question
+from tests.sources.fakes import always, http
+from tests.sources.sidecars.signed_answers import to_question
 from tests.waiting import until
 
 SECRET, OTHER_SECRET = "a-secret-of-the-cluster", "another-secret-of-it"

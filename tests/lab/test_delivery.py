@@ -2,20 +2,12 @@
 
 from math import inf
 
-from lab.delivery.exports import Exports, Labels, Post, Scrape, Series, Texts
+from lab.delivery.exports import Labels, Post, Texts
 from lab.delivery.setups import Setup, deliver
 from tests.cluster.story import examples
+from tests.lab.exports import exported
 
 AT_RISK, OFFLINE = "RaftQuorumAtRisk", "RaftPeerOffline"
-
-
-def exported(*problems):
-    """Return the scrapes of one sidecar. Each problem is a check, its member, its beginning and its end."""
-
-    def weights(now):
-        return {Series(name, peer): 4 * (began <= now < end) for name, peer, began, end in problems}
-
-    return Exports({"n1": {now: Scrape(4, weights(now)) for now in range(5, 300, 5)}})
 
 
 def test_a_page_goes_on_while_no_sidecar_answers():

@@ -9,7 +9,7 @@ import pytest
 from raft_exporter.runtime import tasks as module
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import Tasks, start_once
-from tests.test_layers import PACKAGE, modules
+from tests.package_files import PACKAGE, modules
 
 
 @pytest.fixture(autouse=True)

@@ -9,8 +9,8 @@ from contextlib import suppress
 
 import pytest
 
+from tests.security.raw_requests import GET, PUT, scrape
 from tests.security.target import HOST, Target
-from tests.security.test_smuggling import PUT
 
 MEGABYTE = 1 << 20
 SIZE = 100 * MEGABYTE
@@ -18,7 +18,6 @@ GROWTH = 24
 """The allowed growth of the resident memory in MiB, with buffers and the free memory that Python keeps."""
 
 BLOCK = b"a" * 65536
-GET = "GET /metrics HTTP/1.1\r\nHost: localhost\r\n"
 
 
 def repeated(block: bytes) -> Iterator[bytes]:
@@ -90,15 +89,6 @@ class Sender(threading.Thread):
         with suppress(OSError):
             while self.sock.recv(MEGABYTE):
                 pass
-
-
-def scrape(victim: Target) -> None:
-    """Scrape on a new connection."""
-    with socket.create_connection((HOST, victim.port), timeout=60.0) as sock:
-        sock.sendall(f"{GET}Connection: close\r\n\r\n".encode())
-        answer = b"".join(iter(lambda: sock.recv(65536), b""))
-    assert answer.startswith(b"HTTP/1.1 200 OK\r\n")
-    assert b'raft_series{number="199"} 199' in answer
 
 
 @pytest.mark.slow

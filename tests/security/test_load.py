@@ -7,8 +7,8 @@ import pytest
 
 from raft_exporter.demo.cluster import until
 from raft_exporter.web.server import MAX_CONNECTIONS, MAX_HEADERS
+from tests.security.raw_requests import GET, scrape
 from tests.security.target import HOST
-from tests.security.test_bombs import GET, scrape
 
 pytestmark = pytest.mark.part("other")
 

@@ -8,15 +8,11 @@ import socket
 
 import pytest
 
+from tests.security.raw_requests import PUT
 from tests.security.target import HOST, Target
-from tests.web.fake_sidecar import TOKEN
 
 SMUGGLED = "GET /-/healthy HTTP/1.1\r\nHost: x\r\n\r\n"
 """A second request on the same connection. The server must not answer it."""
-PUT = (
-    "PUT /api/v1/overrides/n2 HTTP/1.1\r\nHost: localhost\r\n"
-    f"Authorization: Bearer {TOKEN}\r\nContent-Type: application/json\r\n"
-)
 
 MALFORMED = {
     "a length, then chunked": f"{PUT}Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",

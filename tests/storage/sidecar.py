@@ -1,6 +1,9 @@
 """The parts of a sidecar that store something, connected as in the product, and values to store."""
 
 from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Server
 from raft_exporter.cluster.override import Override
@@ -9,13 +12,14 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.config import StoreConfig
+from raft_exporter.storage import database
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.evidence_log import EvidenceLog, read_records
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.storage.store import Store
-from tests.cluster.story import N1, N2, N3
+from tests.cluster.story import N1, N2, N3, answered, status
 
 WALL = 1_700_000_000.0
 
@@ -139,3 +143,28 @@ def memory(*peers: str, node: str | None = "n1") -> Memory:
             for index, peer in enumerate(peers)
         ),
     )
+
+
+def alive(*peers: str):
+    return [status(), *(answered(peer) for peer in peers)]
+
+
+def stored_in(path: Path) -> Stored:
+    return database.load(path, 2000)[0]
+
+
+def moved(path: Path) -> list[str]:
+    return sorted(each.name for each in path.parent.iterdir() if "-17" in each.name)
+
+
+async def replaced(path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    """Check that the file is moved aside, unchanged, and that a new one works."""
+    before = path.read_bytes()  # noqa: ASYNC240 - a test may block its own loop
+    async with running(path) as sidecar:
+        assert sidecar.restored == [Stored()]
+        assert sidecar.store.errors == 1
+        assert await sidecar.override(override())
+    assert moved(path) == ["state.db.unusable-1700000000"]
+    assert path.with_name("state.db.unusable-1700000000").read_bytes() == before
+    assert "unusable database moved" in caplog.text
+    assert stored_in(path).overrides == (override(),)

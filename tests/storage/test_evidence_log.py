@@ -27,12 +27,8 @@ from raft_exporter.storage.evidence_log import (
     read_records,
     write_file,
 )
-from tests.cluster.story import N1, N2, answered, report, row, status
-from tests.storage.sidecar import WALL, Sidecar
-
-
-def alive(*peers: str):
-    return [status(), *(answered(peer) for peer in peers)]
+from tests.cluster.story import N1, N2, answered, report, row
+from tests.storage.sidecar import WALL, Sidecar, alive
 
 
 def healthy(seconds: float) -> Sidecar:

@@ -1,5 +1,4 @@
 """The database, and the store that writes it in the background."""
-# ruff: noqa: ASYNC240 - a test may block its own loop
 
 import asyncio
 import contextlib
@@ -27,7 +26,7 @@ from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
 from raft_exporter.storage.database import APPLICATION_ID, SCHEMA_VERSION, Stored
 from raft_exporter.storage.store import Store
-from tests.storage.sidecar import WALL, Sidecar, entry, memory, override, running
+from tests.storage.sidecar import WALL, Sidecar, entry, memory, moved, override, replaced, running, stored_in
 from tests.waiting import until
 
 FILLED = Stored(
@@ -39,10 +38,6 @@ FILLED = Stored(
         3, (Seat("n1", "n1", "a:1"),), (Seat("n3", "vault3", "c:1", abandoned=True),), 5.0, "c-1"
     ),
 )
-
-
-def stored_in(path: Path) -> Stored:
-    return database.load(path, 2000)[0]
 
 
 def rows(path: Path, query: str) -> list[tuple[object, ...]]:
@@ -63,10 +58,6 @@ def test_a_roster_is_dropped_if_the_cluster_has_shrunk_during_a_rollback(tmp_pat
     assert stored_in(path).roster == FILLED.roster
     change(path, "DELETE FROM members WHERE peer = 'n1'")
     assert stored_in(path).roster is None
-
-
-def moved(path: Path) -> list[str]:
-    return sorted(each.name for each in path.parent.iterdir() if "-17" in each.name)
 
 
 @pytest.fixture
@@ -289,19 +280,6 @@ async def test_a_store_that_was_never_opened_can_be_closed(path):
 
 
 # --- unusable files ---
-
-
-async def replaced(path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    """Check that the file is moved aside, unchanged, and that a new one works."""
-    before = path.read_bytes()
-    async with running(path) as sidecar:
-        assert sidecar.restored == [Stored()]
-        assert sidecar.store.errors == 1
-        assert await sidecar.override(override())
-    assert moved(path) == ["state.db.unusable-1700000000"]
-    assert path.with_name("state.db.unusable-1700000000").read_bytes() == before
-    assert "unusable database moved" in caplog.text
-    assert stored_in(path).overrides == (override(),)
 
 
 @pytest.mark.parametrize(

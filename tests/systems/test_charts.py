@@ -17,8 +17,8 @@ from raft_exporter import config
 from raft_exporter.cli.flags import TOKEN
 from raft_exporter.config.schema import ApiConfig
 from raft_exporter.sources.node_api.registry import tls_of
+from tests.deploy.example_container import CONTAINER
 from tests.deploy.restricted import violations
-from tests.deploy.test_restart_loop import CONTAINER
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
 CA_VOLUME, RQLITE_CONFIG, POLICY = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]

@@ -13,12 +13,11 @@ import yaml
 from lab.machines import PYTHON, booted
 from lab.waiting import require
 from lab.walkthrough import DOCTOR, INSTALL, JOIN_FILE, clusters_on
-from tests.systems.test_setup import CONFIG, JOIN, YES, refusal, tokens
-from tests.systems.test_setup_by_hand import ROOT, blocks
+from tests.systems.manual import ROOT, blocks
+from tests.systems.setup_hosts import CONFIG, FOLDER, JOIN, YES, copy_of, refusal, tokens, with_command
 
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
-FOLDER = "/etc/raft-exporter"
 RESTART = "systemctl reset-failed; systemctl restart raft-exporter"
 _KILLED_BEFORE_A_CHANGE = """
 import os, runpy, sys
@@ -38,20 +37,12 @@ runpy.run_module("raft_exporter", run_name="__main__")
 """
 
 
-def copy_of(host, name):
-    return (host.root / FOLDER[1:] / name).read_text()
-
-
 def add_authority(host, prefix, certificates):
     """Give the shell a file with the servers' CA, and a new one. Return its text."""
     text = Path(certificates.client.ca_file).read_text() + trustme.CA().cert_pem.bytes().decode()
     (host.root / "root/both.pem").write_text(text)
     host.variables[f"{prefix}_CACERT"] = "/root/both.pem"
     return text
-
-
-def with_command(host, server):
-    host.run(f"{INSTALL}ln -s {server.binary()} /usr/bin/{server.program}")
 
 
 @pytest.mark.parametrize("system", ["vault", "openbao", "consul", "nomad"])

@@ -25,19 +25,11 @@ from lab.servers.variants import EXAMPLE, EXAMPLES
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.receiver import Receiver
-from tests.deploy.test_packages import PACKAGE
+from tests.deploy.package import PACKAGE
+from tests.systems.manual import BY_HAND, ROOT, blocks
 
-ROOT = Path(__file__).parents[2]
-PAGE = (ROOT / "docs" / "getting-started.md").read_text()
-BY_HAND = (
-    (ROOT / "docs" / "installation.md").read_text().partition("\n## Set up by hand")[2].partition("\n## ")[0]
-)
 HOST = f"{SUBNET}.1"
 PATIENCE = 60.0
-
-
-def blocks(language, page=PAGE):
-    return re.findall(rf"^ *```{language}\n(.*?)^ *```$", page, re.MULTILINE | re.DOTALL)
 
 
 def script(path, text):

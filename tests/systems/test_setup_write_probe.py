@@ -14,9 +14,18 @@ from lab.walkthrough import INSTALL, JOIN_FILE, clusters_on
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.runtime.secret import Secret
-from tests.systems.test_setup import CONFIG, JOIN, YES, api_of, refusal, tokens
-from tests.systems.test_setup_again import FOLDER, copy_of, with_command
-from tests.systems.test_year import recipe
+from tests.systems.recipes import recipe
+from tests.systems.setup_hosts import (
+    CONFIG,
+    FOLDER,
+    JOIN,
+    YES,
+    api_of,
+    copy_of,
+    refusal,
+    tokens,
+    with_command,
+)
 
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 

@@ -2,7 +2,6 @@
 
 import re
 import shutil
-import textwrap
 from contextlib import ExitStack, closing
 
 import pytest
@@ -23,20 +22,14 @@ from lab.walkthrough import (
 )
 from lab.writer import Writer
 from raft_exporter import __version__
-from tests.systems.test_setup_by_hand import ROOT, blocks
+from tests.systems.recipes import recipe
 
 pytestmark = [pytest.mark.part("year"), pytest.mark.usefixtures("namespaces")]
 
-PAGE = (ROOT / "docs/operations.md").read_text()
 SETTLED = 90.0
 """Seconds in which a ticket would arrive: a minute for its check, and Alertmanager's wait."""
 PAGED_WITHIN = 400.0
 """Seconds, with the restart time of five minutes."""
-
-
-def recipe(heading):
-    section = re.split(r"(?m)^##", re.split(rf"(?m)^#+ {heading}\n", PAGE)[1])[0]
-    return [textwrap.dedent(each) for each in blocks("sh", section)]
 
 
 class Site:

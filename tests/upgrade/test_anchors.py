@@ -3,7 +3,7 @@
 import pytest
 
 from lab.releases import LAST_RELEASE
-from tests.test_docs import ROOT, anchors
+from tests.markdown import ROOT, anchors
 
 
 @pytest.mark.parametrize(

@@ -29,8 +29,8 @@ from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.config import StoreConfig
 from raft_exporter.storage import database
 from raft_exporter.storage.events import evidence_ages
-from tests.sources.observer.test_source import hang_up, listening
-from tests.storage.test_store import replaced
+from tests.sources.observer.listening import hang_up, listening
+from tests.storage.sidecar import replaced
 from tests.upgrade.releases import RECORDED
 from tests.waiting import until
 

@@ -12,7 +12,7 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.incident import report
 from raft_exporter.views.partitions import without_majority
 from raft_exporter.views.terminal.screen import Screen
-from tests.health.alerts.test_isolation import survivor
+from tests.health.alerts.outages import survivor
 
 WRITES = [WritePeriod(0, 100, work=True), WritePeriod(230, 300, work=True)]
 

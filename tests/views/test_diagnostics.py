@@ -18,8 +18,6 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     Sign,
 )
-from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
@@ -27,38 +25,13 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check, TroubledServer
-from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
+from raft_exporter.views.diagnostics import checkup
 from tests.cluster.story import examples
+from tests.health.message_bus import OnABus
 from tests.health.sidecars import Sidecars
-from tests.health.test_without_ports import OnABus
+from tests.views.states import around, table
 
 NOW = 10.0
-
-
-def around(**facts):
-    nothing = {
-        "kind": None,
-        "hints": {},
-        "node_error": "",
-        "missing_sources": {},
-        "sources": (),
-        "probes": True,
-        "sidecars": {},
-        "clocks": {},
-        "silent_sidecars": {},
-        "store": None,
-        "store_errors": 0,
-        "lag": 0.0,
-    }
-    return DiagnosticsInput(**nothing | facts)
-
-
-def table(*peers):
-    made = ClusterState(Thresholds.of(1.0), (), 0.0)
-    if peers:
-        made.take(NodeIdentity("n1", "a:1"), 0.0)
-        made.take(Configuration(tuple(Server(peer, f"{peer}:1") for peer in peers)), 0.0)
-    return made
 
 
 def checks(of, **facts):

@@ -38,7 +38,6 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.members import PEER_OFFLINE
@@ -56,6 +55,7 @@ from raft_exporter.views.metrics import (
     METRICS,
     MetricType,
 )
+from tests.views.states import empty
 
 DOCS = Path(__file__).parents[2] / "docs"
 SERVERS = (Server("n1", "a:1"), Server("n2", "b:1"), Server("n3", "c:1", Suffrage.NONVOTER))
@@ -103,10 +103,6 @@ class Scrape:
 
     def value(self, name: str, /, **labels: str) -> float:
         return self.samples[name, *sorted(labels.items())]
-
-
-def empty() -> ClusterState:
-    return ClusterState(Thresholds.of(1.0), (), 0.0)
 
 
 def watched() -> ClusterState:

@@ -6,7 +6,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
 from raft_exporter.views.diagnostics import checkup
-from tests.views.test_diagnostics import around, table
+from tests.views.states import around, table
 
 FAST = [0.001]
 LOSSY = [0.001, 0.201, None, 0.601]

@@ -9,28 +9,16 @@ from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.recovery import advice, plan_of
+from raft_exporter.views.recovery import plan_of
 from tests.cli.commands import answer, run
-from tests.web.fake_sidecar import cluster, member, offline_check
+from tests.views.recovery_plans import lost, steps, view
+from tests.web.fake_sidecar import member, offline_check
 
 READER = replace(member("n4"), suffrage=Suffrage.NONVOTER)
 
 
-def lost(peer, entries=100):
-    return replace(member(peer, State.OFFLINE, Reason.REFUSED), last_log_index=entries, process_runs=False)
-
-
 def unclear(peer, reason=Reason.ISOLATED):
     return member(peer, State.UNKNOWN, reason)
-
-
-def view(*members, system=None):
-    made = cluster(*members)
-    return replace(made, node=replace(made.node, system=system))
-
-
-def steps(found, *lost):
-    return advice(plan_of(found, lost), found.node)[1]
 
 
 def file_of(found):

@@ -8,7 +8,7 @@ from raft_exporter.sources.node_api.write_probe import Answer, WriteProbe
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.write_probe import write_probe_checks
 from tests.health.sidecars import ProbingSidecars, Sidecars
-from tests.views.test_exposition import empty
+from tests.views.states import empty
 
 WORKED, FAILED, CANT_TELL = WriteResult
 

@@ -8,12 +8,11 @@ from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS
 from lab.timeline import Span
 from tests.exam import steps
+from tests.exam.made_up_histories import history, outage, readings
 from tests.exam.other_rules import score
 from tests.exam.other_rules.cases import INCIDENTS, ROUTINE
 from tests.exam.other_rules.rule_sets import LABEL, rule_file, rule_sets
 from tests.exam.other_rules.score import OURS, Page, Result
-from tests.exam.test_emergencies import outage, readings
-from tests.exam.test_judge import history
 
 STEP = Span("step", 100, 280)
 

@@ -10,7 +10,7 @@ from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase, Problem
 from tests.cluster.story import Story, examples, names_all, probe, unanswered, unreachable
-from tests.health.alerts.test_notifications import KEYS, PROFILES
+from tests.health.alerts.profiles import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
 
 

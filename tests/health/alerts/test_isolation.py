@@ -9,19 +9,10 @@ from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.checks.quorum import enough_of
 from raft_exporter.health.inputs.durations import rounded_up
 from tests.cluster.story import N1, N2
-from tests.health.alerts.test_last_message import resolutions, without
+from tests.health.alerts.outages import resolutions, survivor, without
 from tests.health.sidecars import Sidecars
 
 LOST = "quorum_lost", ""
-
-
-def survivor():
-    """n3 loses power, and then the leader n1."""
-    sidecars = Sidecars()
-    sidecars.dead = sidecars.stopped = {"n3"}
-    sidecars.run(25).dead = sidecars.stopped = {"n1", "n3"}
-    sidecars.leader = ""
-    return sidecars.run(15)
 
 
 def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():

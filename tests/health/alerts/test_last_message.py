@@ -11,6 +11,7 @@ from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
+from tests.health.alerts.outages import resolutions, without
 from tests.health.sidecars import Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
@@ -39,17 +40,6 @@ class Watched(Sidecars):
 
     def sent(self, setup=FASTEST):
         return [f"{each.name} {each.labels['peer']}".strip() for each in self.heard(setup) if each.firing]
-
-
-def without(sidecars, *dead, seconds):
-    sidecars.dead = set(dead)
-    sidecars.leader = "n1" if 2 * len(dead) < len(sidecars.stories) else ""
-    return sidecars.run(seconds)
-
-
-def resolutions(sidecars, check, peer=""):
-    running = (story for node, story in sidecars.stories.items() if node not in sidecars.stopped)
-    return {story.health.exported.series[check, peer].resolution for story in running}
 
 
 @pytest.mark.slow

@@ -11,7 +11,6 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
-from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import with_writes, worded
 from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
@@ -21,16 +20,10 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from tests.cluster.story import unanswered
+from tests.health.alerts.profiles import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
 
 FILE = Path(__file__).with_name("notifications.txt")
-KEYS = profile_of("vault", "2.0.1", auto_unseal=False)
-PROFILES = {
-    "": profile_of(None),
-    "Vault with unseal keys": KEYS,
-    "Vault with auto-unseal": profile_of("vault", "2.0.1", auto_unseal=True),
-    "OpenBao, seal unknown": profile_of("openbao", "2.7.2"),
-} | {name: profile_of(name) for name in ("consul", "nomad", "rqlite", "weaviate", "dkron")}
 
 
 def shown(heading, alert):

@@ -10,21 +10,10 @@ from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
+from tests.health.alerts.raised import firing, sight
 from tests.health.sidecars import Sidecars
 
 AT_RISK = {"quorum_at_risk", "peer_offline n3"}
-
-
-def sight(story):
-    return story.health.witness(story.table, story.verdict())
-
-
-def firing(sidecars, scraped=None):
-    """Return the problems whose alerts the rules raise if only these sidecars answer."""
-    stories = [sidecars[node] for node in scraped or sidecars.stories.keys() - sidecars.stopped]
-    best = max(map(sight, stories))
-    found = (each for story in stories for each in story.health.exported.series.values())
-    return {" ".join(each.problem.key).strip() for each in found if each.weight.value > best}
 
 
 def page(sidecars):

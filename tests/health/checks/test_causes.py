@@ -18,7 +18,6 @@ from raft_exporter.cluster.evidence import (
     Timer,
 )
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -40,36 +39,11 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.checks.stories import ALL, TWO, advice, causes, healthy, leading
 from tests.health.sidecars import Sidecars
 
-TWO = (probe("n1"), probe("n2"))
-ALL = (*TWO, probe("n3"))
 CLOSES = probe("n3", Outcome.BAD_ANSWER)
 EXPIRED = probe("n3", Outcome.BAD_ANSWER, sign=Sign.EXPIRED)
-
-
-def leading(**more):
-    return status(Role.LEADER, "n1", None, commit_index=10, **more)
-
-
-def healthy(system="", servers=(), node=None):
-    story = Story(*servers)
-    story.sidecar = SidecarStatus(profile=profile_of(system))
-    story.run(10.0, node or leading(), *(probe(each.id) for each in servers or (N1, N2, N3)))
-    return story
-
-
-def causes(story):
-    """Return the name of the cause of each active check."""
-    assert all(each.cause in (None, *each.check.causes) for each in story.health.active)
-    return {
-        f"{each.check.name} {each.peer}".strip(): each.cause and each.cause.name
-        for each in story.health.active
-    }
-
-
-def advice(story, peer):
-    return restart_advice(story.table, story.health, peer, story.now)
 
 
 def test_the_causes_of_a_check_have_different_names_and_complete_texts():

@@ -7,9 +7,9 @@ from raft_exporter.cluster.evidence import RequestServed, ServerOpinion
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import examples, names_all, status, unreachable
+from tests.health.faults import FAILS
 from tests.health.sidecars import Sidecars
 
-FAILS = ServerOpinion(cannot_forward=True, requests_fail=True)
 REDIRECTS = ServerOpinion(cannot_forward=True)
 PAGE, TICKET = ("n1", False, "leader_unresponsive n1"), ("n1", True, "peer_unreachable n1")
 

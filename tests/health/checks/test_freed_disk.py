@@ -1,7 +1,7 @@
 """raft-wal stores nothing after its disk was full, until the server restarts."""
 
+from tests.health.faults import GIB, set_free_disk
 from tests.health.sidecars import Sidecars
-from tests.health.test_lost_witness import GIB, set_free_disk
 
 STEP = "restart n3"
 

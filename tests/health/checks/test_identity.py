@@ -31,7 +31,7 @@ from tests.cluster.story import (
     status,
     unreachable,
 )
-from tests.health.checks.test_causes import ALL, TWO, advice, causes, healthy, leading
+from tests.health.checks.stories import ALL, TWO, advice, causes, healthy, leading
 
 ALONE = Configuration((replace(N3, id="x"),))
 

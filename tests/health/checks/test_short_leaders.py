@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import ServerOpinion
 from raft_exporter.config.profiles import profile_of
-from tests.health.test_absences import sent, waiting
+from tests.health.restarts import sent, waiting
 
 
 def hand_over(sidecars, times, every):

@@ -10,7 +10,7 @@ from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, Sign, T
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import greeted, names_all, unanswered
-from tests.health.alerts.test_prometheus_series import firing
+from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
 
 ALL = ("n1", "n2", "n3")

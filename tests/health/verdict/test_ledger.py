@@ -17,7 +17,7 @@ from raft_exporter.health.alert_timers import MUTED_HELD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
-from tests.health.alerts.test_prometheus_series import firing
+from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
 
 UNRESPONSIVE = "leader_unresponsive n1"

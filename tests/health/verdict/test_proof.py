@@ -37,7 +37,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
-from tests.health.alerts.test_prometheus_series import firing
+from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
 
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")

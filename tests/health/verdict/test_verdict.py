@@ -21,20 +21,14 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.voters.standing import Standing
-from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import Story, examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
+from tests.health.verdict.earlier_reports import as_released
 
 ALL = ("n1", "n2", "n3")
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")
 CANT_TELL = (None, None)
 busy_or_idle = pytest.mark.parametrize("writes", [True, False], ids=["busy", "idle"])
-
-
-def as_released(report):
-    """Return a report as version 0.2.0 writes it."""
-    members = tuple(replace(each, unconnected=None, never_connected=False) for each in report.members)
-    return converted(replace(report, assessment=None, members=members))
 
 
 def alert(sidecars, node, check):

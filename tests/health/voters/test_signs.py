@@ -440,3 +440,13 @@ def test_a_voter_that_nothing_sees_is_missing_if_the_leader_gets_no_statistics_f
     if is_reached:
         (ticket,) = story.verdict().problems
         assert "The failure tolerance may be 0." in ticket.text
+
+
+@pytest.mark.parametrize(("of_raft", "of_api"), [(5 * 3600, 12 * 86400), (12 * 86400, 5 * 3600)])
+def test_of_two_certificates_the_ticket_names_the_one_that_expires_first(of_raft, of_api):
+    story, year = Story(), 365 * 86400.0
+    story.sidecar = SidecarStatus(api_certificate=Certificate(0.0, year), unix_time=year - of_api)
+    own = probe("n1", certificate_left=of_raft, certificate_lifetime=year)
+    story.run(65, leading(), own, probe("n2"), probe("n3"), every=1)
+    (summary,) = story.summaries()
+    assert summary.endswith("It expires in 5 hours.")

@@ -145,7 +145,7 @@ class Direct(Api):
         )
 
 
-class Turn:
+class Poll:
     """The evidence and the hints of one turn. ``identity`` and ``members`` are None if they are missing."""
 
     def __init__(self, evidence, hints):
@@ -161,7 +161,7 @@ class Turn:
 
 
 async def ask(adapter, api):
-    return Turn(await adapter.ask(api), adapter.hints)
+    return Poll(await adapter.ask(api), adapter.hints)
 
 
 @asynccontextmanager
@@ -170,16 +170,16 @@ async def asking(node, adapter, *, token=None, within=PATIENCE, path=""):
     headers = adapter.headers(None if token is None else Secret(token))
     async with served(node) as url, client(url + path, headers, within) as api:
 
-        async def turns(count=1):
+        async def polls(count=1):
             return [await ask(adapter, api) for _ in range(count)][-1]
 
-        yield turns
+        yield polls
 
 
 async def ask_once(node, adapter, **options):
     """Serve a node for one turn."""
-    async with asking(node, adapter, **options) as turns:
-        return await turns()
+    async with asking(node, adapter, **options) as polls:
+        return await polls()
 
 
 async def failure(request, reason, words=""):

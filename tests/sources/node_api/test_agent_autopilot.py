@@ -10,8 +10,8 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OptionalHint
 from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, AgentAutopilot
+from tests.sources.node_api.agent_answers import CONSUL, NO_TOKEN, NOMAD, label
 from tests.sources.node_api.fake import Direct, asking, encoded, returns, stop_patient_requests
-from tests.sources.node_api.test_hashicorp_agent import CONSUL, NO_TOKEN, NOMAD, label
 
 BODY = {"FailureTolerance": 0, "Servers": [{"ID": "b", "Healthy": False}, {"ID": "a", "Healthy": True}]}
 HEALTH = (("a", True), ("b", False))
@@ -83,8 +83,8 @@ def test_an_unhealthy_cluster_is_not_a_rate_limit(system):
 )
 async def test_only_a_leader_that_accepts_the_token_is_asked(system, state, refused, health):
     node = system.node({AUTOPILOT: returns(BODY, 429)} | refused, state)
-    async with asking(node, system.adapter(NodeConfig(id=system.addresses[1]))) as turns:
-        (opinion,) = (await turns(FULL_POLL_EVERY + 1)).of(ServerOpinion)
+    async with asking(node, system.adapter(NodeConfig(id=system.addresses[1]))) as polls:
+        (opinion,) = (await polls(FULL_POLL_EVERY + 1)).of(ServerOpinion)
     assert (opinion.autopilot, AUTOPILOT in node.paths()) == (health, bool(health))
 
 

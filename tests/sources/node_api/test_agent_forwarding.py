@@ -11,8 +11,8 @@ from raft_exporter.sources.node_api.adapter import FORWARDING
 from raft_exporter.sources.node_api.agent_forwarding import AgentForwarding
 from raft_exporter.sources.node_api.throttle import PATIENT
 from tests.cluster.story import examples
+from tests.sources.node_api.agent_answers import CONSUL, NO_TOKEN, NOMAD
 from tests.sources.node_api.fake import Direct, asking, stop_patient_requests
-from tests.sources.node_api.test_hashicorp_agent import CONSUL, NO_TOKEN, NOMAD
 
 FAILS, REFUSED = HttpAnswer(500, "text/plain", b"rpc error"), HttpAnswer(403, "text/plain", b"")
 
@@ -60,10 +60,10 @@ async def test_only_a_follower_with_the_permission_tests_it(monkeypatch, system,
     """The recorded server answers each forwarded read with an error."""
     loop, opinions = asyncio.get_running_loop(), []
     adapter = system.adapter(NodeConfig(id=system.addresses[2]))
-    async with asking(system.node(refused, state), adapter) as turns:
+    async with asking(system.node(refused, state), adapter) as polls:
         for now in range(int(loop.time()) + 1, int(loop.time()) + 14):
             monkeypatch.setattr(loop, "time", lambda now=now: now)
-            opinions += (await turns()).of(ServerOpinion)
+            opinions += (await polls()).of(ServerOpinion)
             await asyncio.gather(*(each for each in asyncio.all_tasks() if each.get_name() == PATIENT))
     assert (opinions[-1].cannot_forward, opinions[-1].requests_fail) == (fails, fails)
     assert ("operator:read" in adapter.hints.get(FORWARDING, "")) is (system is CONSUL and bool(refused))

@@ -25,7 +25,7 @@ from raft_exporter.sources.node_api.rqlite import RqliteAdapter
 from tests.serving import serving
 from tests.sources.any_json import JSON, spoiled
 from tests.sources.fakes import once
-from tests.sources.node_api import bodies, test_json_api
+from tests.sources.node_api import bodies
 from tests.sources.node_api.fake import (
     HASTE,
     PATIENCE,
@@ -39,6 +39,7 @@ from tests.sources.node_api.fake import (
     returns,
     served,
 )
+from tests.sources.node_api.json_answers import FIELDS, RAFT
 
 SECRET = "ann:s3cret"
 
@@ -70,7 +71,7 @@ SYSTEMS = {
     "consul": System(ConsulAdapter, "/v1/agent/self", CONSUL),
     "nomad": System(NomadAdapter, "/v1/agent/self", NOMAD),
     "rqlite": System(RqliteAdapter, "/status", RQLITE),
-    "json": System(lambda: json_adapter(test_json_api.FIELDS), "/", {"raft": test_json_api.RAFT}),
+    "json": System(lambda: json_adapter(FIELDS), "/", {"raft": RAFT}),
 }
 ANYTHING = JsonFieldsConfig(
     id="0",

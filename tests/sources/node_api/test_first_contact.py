@@ -12,7 +12,7 @@ from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.sources.http import open_session
 from tests.sources.node_api.bodies import rqlite_status
 from tests.sources.node_api.fake import Node, returns, served
-from tests.sources.node_api.test_node_source import Source
+from tests.sources.node_api.running_source import Source
 
 
 @pytest.mark.parametrize(

@@ -6,35 +6,9 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Configuration, ServerOpinion
 from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OptionalHint
 from raft_exporter.sources.node_api.gossip import MEMBERS
+from tests.sources.node_api.agent_answers import CONFIGURATION, CONSUL, NOMAD, SELF
 from tests.sources.node_api.fake import asking, denied, returns
-from tests.sources.node_api.test_hashicorp_agent import CONFIGURATION, CONSUL, NOMAD, SELF
-
-both = pytest.mark.parametrize("system", [CONSUL, NOMAD], ids=["consul", "nomad"])
-
-
-def own_member(system, body=None):
-    return (body or system.own())["Member" if system is CONSUL else "member"]
-
-
-def gossip(system, *members):
-    """Answer with these members, each a name, whether it is alive, and some tags."""
-    alive, failed = (1, 4) if system is CONSUL else ("alive", "failed")
-    tags = own_member(system)["Tags"]
-    found = [
-        {
-            "Name": name,
-            "Addr": "10.0.0.9",
-            "Status": alive if up else failed,
-            "Tags": tags | {"id": name, "rpc_addr": ""} | more,
-        }
-        for name, up, more in members
-    ]
-    return {MEMBERS: returns(found if system is CONSUL else {"Members": found})}
-
-
-async def opinion(system, answers):
-    (found,) = (await system.turn(answers)).of(ServerOpinion)
-    return found
+from tests.sources.node_api.gossip_answers import both, gossip, opinion, own_member
 
 
 @both
@@ -52,7 +26,7 @@ async def test_the_gossip_names_the_servers_that_fail_and_those_that_should_vote
     ]
     others = [("client", False, {"port": ""}), ("far", False, {"region": "other"})]
     found = await opinion(system, gossip(system, *members, *others))
-    servers = (await system.turn()).members.servers
+    servers = (await system.poll()).members.servers
     assert replace(found, snapshot_threshold=None, trailing_logs=None) == ServerOpinion(
         name="c1" if system is CONSUL else "m1.global",
         address=system.addresses[0],
@@ -77,10 +51,10 @@ async def test_another_server_in_bootstrap_mode_is_a_second_cluster(system, own,
 
 @pytest.mark.parametrize(("system", "answer"), [(CONSUL, returns([])), (NOMAD, denied())])
 async def test_a_token_of_an_earlier_example_loses_nothing(system, answer):
-    turn = await system.turn({MEMBERS: answer})
-    assert (turn.status.term, turn.of(ServerOpinion)[0].expected_voters) == (2, 3)
-    assert list(map(type, turn.hints.values())) == [OptionalHint]
-    assert "node:read" in turn.hints[MEMBERS]
+    poll = await system.poll({MEMBERS: answer})
+    assert (poll.status.term, poll.of(ServerOpinion)[0].expected_voters) == (2, 3)
+    assert list(map(type, poll.hints.values())) == [OptionalHint]
+    assert "node:read" in poll.hints[MEMBERS]
 
 
 @pytest.mark.parametrize(
@@ -94,25 +68,25 @@ async def test_a_token_of_an_earlier_example_loses_nothing(system, answer):
 )
 async def test_the_gossip_is_requested_rarely_while_all_is_well(answers, requests):
     node = NOMAD.node(answers)
-    async with asking(node, NOMAD.adapter()) as turns:
-        await turns(2 * FULL_POLL_EVERY)
+    async with asking(node, NOMAD.adapter()) as polls:
+        await polls(2 * FULL_POLL_EVERY)
     assert node.paths().count(MEMBERS) == requests
 
 
 async def test_the_gossip_names_a_dead_server_if_the_token_may_not_read_the_names():
-    (before,) = (await NOMAD.turn({CONFIGURATION: denied()})).of(Configuration)
+    (before,) = (await NOMAD.poll({CONFIGURATION: denied()})).of(Configuration)
     dead = next(server.id for server in before.servers if not server.name)
     node = NOMAD.node({CONFIGURATION: denied()} | gossip(NOMAD, ("m9.global", False, {"id": dead})))
-    async with asking(node, NOMAD.adapter()) as turns:
-        await turns(1)
-        (after,) = (await turns(1)).of(Configuration)
+    async with asking(node, NOMAD.adapter()) as polls:
+        await polls(1)
+        (after,) = (await polls(1)).of(Configuration)
     assert {server.id: server.name for server in after.servers}[dead] == "m9.global"
 
 
 @both
 async def test_a_server_without_members_has_not_formed_a_cluster(system):
-    turn = await system.turn(
+    poll = await system.poll(
         system.own_with(latest_configuration="[]") | {CONFIGURATION: returns({"Servers": None})}
     )
-    assert turn.of(ServerOpinion)[0].has_no_members
-    assert not turn.hints
+    assert poll.of(ServerOpinion)[0].has_no_members
+    assert not poll.hints

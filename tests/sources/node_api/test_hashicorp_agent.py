@@ -4,7 +4,6 @@ import asyncio
 from itertools import groupby
 
 import pytest
-from msgspec import Struct
 
 from raft_exporter.cluster.evidence import NodeIdentity, Role, Server, ServerOpinion
 from raft_exporter.config.schema import NodeConfig
@@ -12,113 +11,25 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
 from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY
 from raft_exporter.sources.node_api.client import Api
-from raft_exporter.sources.node_api.consul import ConsulAdapter
-from raft_exporter.sources.node_api.hashicorp_agent import SETTLED, Agent
+from raft_exporter.sources.node_api.hashicorp_agent import SETTLED
 from raft_exporter.sources.node_api.nomad import NomadAdapter
 from raft_exporter.sources.node_api.pace import Situation
 from tests.sources.node_api import bodies
-from tests.sources.node_api.fake import (
-    HASTE,
-    Direct,
-    Node,
-    ask,
-    ask_once,
-    asking,
-    denied,
-    failure,
-    hangs,
-    returns,
+from tests.sources.node_api.agent_answers import (
+    CONFIGURATION,
+    CONFIGURED,
+    CONSUL,
+    LEADER,
+    NO_TOKEN,
+    NOMAD,
+    SELF,
+    forwards,
+    label,
 )
+from tests.sources.node_api.fake import HASTE, Direct, ask, ask_once, asking, denied, failure, hangs, returns
 
-SELF = "/v1/agent/self"
-LEADER = "/v1/status/leader"
 PEERS = "/v1/status/peers"
-CONFIGURATION = "/v1/operator/raft/configuration"
 WHOAMI = "/v1/acl/token/self"
-CONFIGURED = 7.0
-"""Seconds: the configured HeartbeatTimeout, which differs from the ones that the agents report."""
-NO_TOKEN = {SELF: denied(), CONFIGURATION: denied()}
-
-
-def forwards(answer):
-    """Answer only requests with ``?stale``; others fail, as they do in a real cluster without a leader."""
-    no_leader = returns(b"No cluster leader", 500, "text/plain")
-    return lambda request: (answer if "stale" in request.query else no_leader)(request)
-
-
-class AgentNode(Node):
-    """It does not record the reads that test forwarding. They arrive between the turns."""
-
-    async def answer(self, request):
-        if request.path in {LEADER, CONFIGURATION} and "stale" not in request.query:
-            return await self.answers[request.path](request)
-        return await super().answer(request)
-
-
-class System(Struct, frozen=True):
-    """One of the two systems: its recorded cluster, and how its API differs."""
-
-    adapter: type[Agent]
-    captures: str
-    names: tuple[str, str, str]
-    addresses: tuple[str, str, str]
-    stats: str
-    product: str
-    header: str
-    needs: str
-    heartbeat_timeout: float
-
-    def node(self, changed=None, state="healthy-follower"):
-        """Return a server with the recorded answers of a state, except for the ``changed`` ones."""
-        recorded = {path: returns(body) for path, body in bodies.captured(self.captures, state).items()}
-        answers = {
-            path: answer if path.startswith("/v1/agent") else forwards(answer)
-            for path, answer in recorded.items()
-        }
-        return AgentNode(answers | (changed or {}))
-
-    def own(self):
-        return bodies.captured(self.captures)[SELF]
-
-    def own_with(self, product=None, **raft):
-        """Answer with other stats; None removes a value."""
-        body = self.own()
-        for changes, part in ((raft, "raft"), (product or {}, self.product)):
-            reported = body[self.stats][part] | changes
-            body[self.stats][part] = {key: value for key, value in reported.items() if value is not None}
-        return {SELF: returns(body)}
-
-    def all_names(self):
-        return dict(zip(self.addresses, self.names, strict=True))
-
-    async def turn(self, changed=None, *, state="healthy-follower", node_id=None):
-        """Ask such a server once with a new adapter."""
-        adapter = self.adapter(NodeConfig(id=node_id, heartbeat_timeout=CONFIGURED))
-        return await ask_once(self.node(changed, state), adapter)
-
-
-CONSUL = System(
-    adapter=ConsulAdapter,
-    captures=bodies.CONSUL,
-    names=("c1", "c2", "c3"),
-    addresses=("127.0.2.1:8300", "127.0.2.2:8300", "127.0.2.3:8300"),
-    stats="Stats",
-    product="consul",
-    header="X-Consul-Token",
-    needs="operator:read",
-    heartbeat_timeout=5.0,
-)
-NOMAD = System(
-    adapter=NomadAdapter,
-    captures=bodies.NOMAD,
-    names=("m1.global", "m2.global", "m3.global"),
-    addresses=("127.0.3.1:4647", "127.0.3.2:4647", "127.0.3.3:4647"),
-    stats="stats",
-    product="nomad",
-    header="X-Nomad-Token",
-    needs="a management token",
-    heartbeat_timeout=1.0,
-)
 
 
 @pytest.fixture(params=[CONSUL, NOMAD], ids=["consul", "nomad"])
@@ -126,14 +37,9 @@ def system(request):
     return request.param
 
 
-def label(value):
-    """Return the name of a parameter in the name of its test."""
-    return value.product if isinstance(value, System) else str(value)
-
-
-def names(turn):
+def names(poll):
     """Return the names of the members by address."""
-    return {server.address: server.name for server in turn.members.servers}
+    return {server.address: server.name for server in poll.members.servers}
 
 
 def printed(*servers):
@@ -158,15 +64,15 @@ def printed(*servers):
     ids=label,
 )
 async def test_with_a_token_every_recorded_state_is_read(*, system, state, own, role, leader, term):
-    turn = await system.turn(state=state)
-    assert names(turn) == system.all_names()
-    name_of = {server.id: server.name for server in turn.members.servers}
-    identity, status = turn.identity, turn.status
+    poll = await system.poll(state=state)
+    assert names(poll) == system.all_names()
+    name_of = {server.id: server.name for server in poll.members.servers}
+    identity, status = poll.identity, poll.status
     assert (name_of[identity.id], identity.heartbeat_timeout) == (own, system.heartbeat_timeout)
     assert identity.address == system.addresses[system.names.index(own)]
     assert (status.role, name_of.get(status.leader_id), status.term) == (role, leader, term)
     assert status.leader_address == (system.addresses[system.names.index(leader)] if leader else "")
-    assert not turn.hints
+    assert not poll.hints
 
 
 @pytest.mark.parametrize(
@@ -190,53 +96,53 @@ async def test_without_a_token_the_role_follows_from_the_leader_s_address(
 ):
     address = system.addresses[own - 1]
     monkeypatch.setattr(Api, "host", address.partition(":")[0])
-    turn = await system.turn(NO_TOKEN, state=state)
-    assert turn.identity == NodeIdentity(address, address, CONFIGURED)
-    assert names(turn) == dict.fromkeys(system.addresses, "")
-    status, leader_address = turn.status, "" if leader is None else system.addresses[leader - 1]
+    poll = await system.poll(NO_TOKEN, state=state)
+    assert poll.identity == NodeIdentity(address, address, CONFIGURED)
+    assert names(poll) == dict.fromkeys(system.addresses, "")
+    status, leader_address = poll.status, "" if leader is None else system.addresses[leader - 1]
     assert (status.role, status.leader_id, status.leader_address) == (role, leader_address, leader_address)
     assert status.term is None
 
 
 async def test_without_a_token_the_heartbeat_timeout_is_the_default_of_the_system(system):
     own = system.addresses[1]
-    turn = await ask_once(system.node(NO_TOKEN), system.adapter(NodeConfig(id=own)))
-    assert turn.identity == NodeIdentity(own, own, system.heartbeat_timeout)
+    poll = await ask_once(system.node(NO_TOKEN), system.adapter(NodeConfig(id=own)))
+    assert poll.identity == NodeIdentity(own, own, system.heartbeat_timeout)
 
 
 @pytest.mark.parametrize(("address", "leader_id"), [("", ""), ("10.9.9.9:1", "10.9.9.9:1"), (None, None)])
 async def test_the_leader_can_be_missing_or_no_member(system, address, leader_id):
-    status = (await system.turn(system.own_with({"leader_addr": address}))).status
+    status = (await system.poll(system.own_with({"leader_addr": address}))).status
     assert (status.leader_id, status.leader_address) == (leader_id, address or "")
 
 
 async def test_invalid_or_missing_stats_are_malformed(system):
-    error = await failure(system.turn(system.own_with(term="-1")), "malformed")
+    error = await failure(system.poll(system.own_with(term="-1")), "malformed")
     assert str(error).startswith(f"{SELF}: ")
     body = system.own()
     del body[system.stats]["raft"]
-    await failure(system.turn({SELF: returns(body)}), "malformed", "raft of a server")
+    await failure(system.poll({SELF: returns(body)}), "malformed", "raft of a server")
 
 
-async def test_identity_and_members_are_repeated_every_tenth_turn(system):
+async def test_identity_and_members_are_repeated_every_tenth_poll(system):
     node = system.node()
-    async with asking(node, system.adapter(), token="s3cret") as turns:
-        lengths = [len((await turns()).evidence) for _ in range(FULL_POLL_EVERY + 2)]
+    async with asking(node, system.adapter(), token="s3cret") as polls:
+        lengths = [len((await polls()).evidence) for _ in range(FULL_POLL_EVERY + 2)]
     assert lengths == [4, *[1] * (FULL_POLL_EVERY - 1), 4, 1]
     assert {headers[system.header] for headers in node.headers} == {"s3cret"}
 
 
-async def test_names_are_requested_every_tenth_turn_and_for_an_unknown_server(system):
+async def test_names_are_requested_every_tenth_poll_and_for_an_unknown_server(system):
     node, requested = system.node(), []
-    async with asking(node, system.adapter()) as turns:
+    async with asking(node, system.adapter()) as polls:
         for number in range(FULL_POLL_EVERY + 1):
             if number == 5:
                 node.answers |= system.own_with(latest_configuration="[{Suffrage:Staging ID:x Address:h:1}]")
-            turn = await turns()
+            poll = await polls()
             if CONFIGURATION in node.paths():
                 requested.append(number)
             if number == 5:
-                assert names(turn) == {"h:1": ""}
+                assert names(poll) == {"h:1": ""}
     assert requested == [0, 5, FULL_POLL_EVERY]
 
 
@@ -248,31 +154,31 @@ def own_name(system):
 @pytest.mark.parametrize(("peers", "members"), [(1, 1), (2, None)])
 async def test_a_server_that_is_alone_and_refuses_the_token_has_started_a_new_cluster(system, peers, members):
     node = system.node()
-    async with asking(node, system.adapter()) as turns:
-        own = (await turns()).identity
+    async with asking(node, system.adapter()) as polls:
+        own = (await polls()).identity
         node.answers |= NO_TOKEN | {PEERS: returns(system.addresses[:peers]), LEADER: returns(own.address)}
-        turn = await turns(FULL_POLL_EVERY)
-    assert (turn.members and len(turn.members.servers), turn.status.leader_id) == (members, own.id)
+        poll = await polls(FULL_POLL_EVERY)
+    assert (poll.members and len(poll.members.servers), poll.status.leader_id) == (members, own.id)
 
 
 async def test_a_server_that_left_the_gossip_keeps_its_name(system):
     node, body = system.node(), bodies.captured(system.captures)[CONFIGURATION]
     (first,) = [each for each in body["Servers"] if each["Node"] == system.names[0]]
-    async with asking(node, system.adapter()) as turns:
+    async with asking(node, system.adapter()) as polls:
         for name, expected in (("(unknown)", own_name(system)), ("a", "a"), ("(unknown)", "a"), ("b", "b")):
             first["Node"] = name
             node.answers[CONFIGURATION] = returns(body)
-            assert names(await turns()) == system.all_names() | {system.addresses[0]: expected}
-            await turns(FULL_POLL_EVERY - 1)
+            assert names(await polls()) == system.all_names() | {system.addresses[0]: expected}
+            await polls(FULL_POLL_EVERY - 1)
 
 
-async def test_a_refused_endpoint_is_not_requested_again_for_some_turns(system, monkeypatch):
+async def test_a_refused_endpoint_is_not_requested_again_for_some_polls(system, monkeypatch):
     monkeypatch.setattr(hashicorp_agent, "REFUSED_FOR", 15)
     monkeypatch.setattr(hashicorp_agent, "SETTLED", 100)
     node, refused = system.node(NO_TOKEN), []
-    async with asking(node, system.adapter()) as turns:
+    async with asking(node, system.adapter()) as polls:
         for number in range(32):
-            hints = (await turns()).hints
+            hints = (await polls()).hints
             paths = node.paths()
             assert [path for path in paths if path not in NO_TOKEN] == [LEADER, PEERS]
             refused += [number for path in paths if path in NO_TOKEN]
@@ -284,46 +190,46 @@ async def test_a_refused_endpoint_is_not_requested_again_for_some_turns(system, 
 async def test_a_refusal_ends_when_the_server_finds_a_leader(system):
     """Consul 1.21.4 refuses every token from its restart until its first contact with a leader."""
     adapter, node, recorded = system.adapter(), system.node(), system.node().answers
-    async with asking(node, adapter) as turns:
-        identity = (await turns()).identity
+    async with asking(node, adapter) as polls:
+        identity = (await polls()).identity
         node.answers |= NO_TOKEN | {LEADER: returns("")}
-        turn = await turns(FULL_POLL_EVERY)
-        assert (turn.identity, turn.status.role) == (identity, Role.UNKNOWN)
+        poll = await polls(FULL_POLL_EVERY)
+        assert (poll.identity, poll.status.role) == (identity, Role.UNKNOWN)
         node.answers[LEADER] = recorded[LEADER]
-        assert (await turns()).status.role is Role.FOLLOWER
+        assert (await polls()).status.role is Role.FOLLOWER
         node.answers = recorded
         for _ in range(FULL_POLL_EVERY):
-            assert (await turns()).status.term == 2
+            assert (await polls()).status.term == 2
     assert not adapter.hints
 
 
 async def test_a_refusal_ends_when_the_server_names_another_leader(system):
     """It can leave a cluster with other tokens, and join this one, between two turns."""
     adapter, node, recorded = system.adapter(), system.node(), system.node().answers
-    async with asking(node, adapter) as turns:
+    async with asking(node, adapter) as polls:
         node.answers |= NO_TOKEN | {LEADER: returns("192.0.2.9:8300")}
-        assert SELF in (await turns(hashicorp_agent.SETTLED + 2)).hints
+        assert SELF in (await polls(hashicorp_agent.SETTLED + 2)).hints
         node.answers = recorded
-        assert SELF not in (await turns(2)).hints
+        assert SELF not in (await polls(2)).hints
 
 
-async def test_a_refusal_ends_after_a_turn_that_failed(system):
+async def test_a_refusal_ends_after_a_poll_that_failed(system):
     """The server may have restarted, and have found its leader between two requests of one turn."""
     node = system.node({SELF: returns({}, 500)})
-    async with asking(node, system.adapter()) as turns:
-        await failure(turns(), "status")
+    async with asking(node, system.adapter()) as polls:
+        await failure(polls(), "status")
         node.answers[SELF] = denied()
-        assert (await turns()).status.term is None
+        assert (await polls()).status.term is None
         node.answers = system.node().answers
-        assert (await turns()).status.term == 2
+        assert (await polls()).status.term == 2
 
 
-async def test_without_a_token_a_removed_server_is_noticed_in_the_next_turn(system):
+async def test_without_a_token_a_removed_server_is_noticed_in_the_next_poll(system):
     node = system.node(NO_TOKEN)
-    async with asking(node, system.adapter()) as turns:
-        assert set(names(await turns())) == set(system.addresses)
+    async with asking(node, system.adapter()) as polls:
+        assert set(names(await polls())) == set(system.addresses)
         node.answers[PEERS] = forwards(returns(system.addresses[:2]))
-        assert set(names(await turns())) == set(system.addresses[:2])
+        assert set(names(await polls())) == set(system.addresses[:2])
 
 
 A, B = "203.0.113.1:1", "203.0.113.2:1"
@@ -349,39 +255,39 @@ async def test_without_a_token_the_own_server_is_found_by_its_address(
     *, system, api_host, node_id, peers, own, monkeypatch
 ):
     monkeypatch.setattr(Api, "host", api_host)
-    turn = await system.turn(NO_TOKEN | {PEERS: returns(peers)}, node_id=node_id)
+    poll = await system.poll(NO_TOKEN | {PEERS: returns(peers)}, node_id=node_id)
     if own is None:
-        assert turn.identity is None
-        assert turn.hints["id"].endswith(f"set node.id to one of {', '.join(peers)}")
+        assert poll.identity is None
+        assert poll.hints["id"].endswith(f"set node.id to one of {', '.join(peers)}")
     else:
-        assert turn.identity.id == own
-        assert "id" not in turn.hints
+        assert poll.identity.id == own
+        assert "id" not in poll.hints
 
 
 async def test_without_members_there_is_no_hint_to_set_the_id(system):
-    turn = await system.turn(NO_TOKEN | {PEERS: returns([]), LEADER: returns("")})
-    assert turn.identity is None
-    assert "id" not in turn.hints
+    poll = await system.poll(NO_TOKEN | {PEERS: returns([]), LEADER: returns("")})
+    assert poll.identity is None
+    assert "id" not in poll.hints
 
 
 async def test_ids_and_names_need_only_the_permission_for_the_configuration(system, monkeypatch):
     monkeypatch.setattr(Api, "host", system.addresses[0].partition(":")[0])
     node = system.node({SELF: denied()})
-    turn = await ask_once(node, system.adapter())
-    assert names(turn) == system.all_names()
-    ids = {server.name: server.id for server in turn.members.servers}
-    assert (turn.identity.id, turn.status.leader_id) == (ids[system.names[0]], ids[system.names[1]])
+    poll = await ask_once(node, system.adapter())
+    assert names(poll) == system.all_names()
+    ids = {server.name: server.id for server in poll.members.servers}
+    assert (poll.identity.id, poll.status.leader_id) == (ids[system.names[0]], ids[system.names[1]])
     assert node.paths() == [SELF, LEADER, CONFIGURATION]
-    assert list(turn.hints) == [SELF]
+    assert list(poll.hints) == [SELF]
 
 
 async def test_a_revoked_token_changes_neither_ids_nor_the_heartbeat_timeout(system):
     node = system.node()
-    async with asking(node, system.adapter(NodeConfig(heartbeat_timeout=CONFIGURED))) as turns:
-        before = (await turns()).identity
+    async with asking(node, system.adapter(NodeConfig(heartbeat_timeout=CONFIGURED))) as polls:
+        before = (await polls()).identity
         node.answers |= NO_TOKEN
-        later = [await turns() for _ in range(FULL_POLL_EVERY)]
-    assert [each for turn in later for each in (turn.identity, turn.members) if each] == [before]
+        later = [await polls() for _ in range(FULL_POLL_EVERY)]
+    assert [each for poll in later for each in (poll.identity, poll.members) if each] == [before]
     assert later[-1].status.role is Role.FOLLOWER
 
 
@@ -402,29 +308,29 @@ EXPIRED_SELF = returns(
 async def test_an_expired_token_is_refused_and_the_leader_stays_known(system, own, token):
     """The answers of Consul 1.7.3 and Nomad 1.11.3."""
     adapter, node = system.adapter(), system.node()
-    async with asking(node, adapter, token="expired") as turns:
-        leader_id = (await turns(SETTLED + 1)).status.leader_id
+    async with asking(node, adapter, token="expired") as polls:
+        leader_id = (await polls(SETTLED + 1)).status.leader_id
         node.answers |= {SELF: own, CONFIGURATION: denied(), WHOAMI: token}
-        assert (await turns()).status.leader_id == leader_id != ""
+        assert (await polls()).status.leader_id == leader_id != ""
         assert adapter.refused_token.startswith(system.product.capitalize())
         assert adapter.refused_token in adapter.hints[SELF]
         node.answers[LEADER] = returns("")
-        assert (await turns()).status.leader_id == ""
+        assert (await polls()).status.leader_id == ""
 
 
 async def test_a_token_without_a_permission_is_not_refused(system):
     adapter, node = system.adapter(), system.node(NO_TOKEN | {WHOAMI: returns({"Name": "raft-exporter"})})
-    async with asking(node, adapter, token="valid") as turns:
-        assert "a token that has agent:read" in (await turns(SETTLED + 1)).hints[SELF]
+    async with asking(node, adapter, token="valid") as polls:
+        assert "a token that has agent:read" in (await polls(SETTLED + 1)).hints[SELF]
     assert adapter.refused_token == ""
 
 
 async def test_a_restarted_server_that_refuses_every_token_does_not_make_them_invalid(system):
     adapter, node = system.adapter(), system.node(NO_TOKEN | {WHOAMI: denied()})
-    async with asking(node, adapter, token="valid") as turns:
-        await turns(SETTLED - 2)
+    async with asking(node, adapter, token="valid") as polls:
+        await polls(SETTLED - 2)
         node.answers = system.node().answers
-        assert not (await turns(2)).hints
+        assert not (await polls(2)).hints
     assert adapter.refused_token == ""
 
 
@@ -437,40 +343,40 @@ async def test_a_restarted_server_that_refuses_every_token_does_not_make_them_in
     ],
 )
 async def test_only_an_unknown_token_stays_a_sign_of_missing_data(system, token, whoami, changes):
-    async with asking(system.node(NO_TOKEN | {WHOAMI: whoami}), system.adapter(), token=token) as turns:
-        opinions = [each for _ in range(SETTLED + 2) for each in (await turns()).of(ServerOpinion)]
+    async with asking(system.node(NO_TOKEN | {WHOAMI: whoami}), system.adapter(), token=token) as polls:
+        opinions = [each for _ in range(SETTLED + 2) for each in (await polls()).of(ServerOpinion)]
     assert [key for key, _ in groupby(each.rejects_token for each in opinions)] == changes
 
 
 @pytest.mark.parametrize("after", [3, SETTLED + 21])
-async def test_a_token_that_arrives_with_a_snapshot_works_within_ten_turns(system, after):
+async def test_a_token_that_arrives_with_a_snapshot_works_within_ten_polls(system, after):
     adapter, node = system.adapter(), system.node(NO_TOKEN | {WHOAMI: denied()})
-    async with asking(node, adapter, token="valid") as turns:
-        await turns(after)
+    async with asking(node, adapter, token="valid") as polls:
+        await polls(after)
         node.answers = system.node().answers
-        assert (await turns(10)).status.term == 2
+        assert (await polls(10)).status.term == 2
     assert adapter.refused_token == ""
 
 
 async def test_a_token_that_stays_invalid_is_tried_rarely(system, monkeypatch):
     monkeypatch.setattr(hashicorp_agent, "_RESTORING", SETTLED + 20)
     node = system.node(NO_TOKEN | {WHOAMI: denied()})
-    async with asking(node, system.adapter(), token="expired") as turns:
-        await turns(SETTLED + 21)
+    async with asking(node, system.adapter(), token="expired") as polls:
+        await polls(SETTLED + 21)
         assert SELF in node.paths()
-        await turns(30)
+        await polls(30)
         assert SELF not in node.paths()
 
 
 async def test_members_that_the_stats_do_not_tell_come_from_the_configuration(system):
-    turn = await system.turn(system.own_with(latest_configuration=printed(("a b", "c:1"))))
-    assert names(turn) == system.all_names()
+    poll = await system.poll(system.own_with(latest_configuration=printed(("a b", "c:1"))))
+    assert names(poll) == system.all_names()
 
 
 async def test_addresses_do_not_replace_ids(system):
-    turn = await system.turn(system.own_with(latest_configuration=None) | {CONFIGURATION: denied()})
-    assert turn.identity is not None
-    assert turn.members is None
+    poll = await system.poll(system.own_with(latest_configuration=None) | {CONFIGURATION: denied()})
+    assert poll.identity is not None
+    assert poll.members is None
 
 
 @pytest.mark.parametrize(
@@ -483,14 +389,14 @@ async def test_addresses_do_not_replace_ids(system):
     ids=["no leader", "a server twice", "no list"],
 )
 async def test_without_the_configuration_only_the_names_are_missing(system, answer, words):
-    turn = await system.turn({CONFIGURATION: answer})
-    assert names(turn) == dict.fromkeys(system.addresses, "") | {system.addresses[0]: own_name(system)}
-    assert turn.status.term == 2
-    assert words.lower() in turn.hints[hashicorp_agent.CONFIGURATION].lower()
-    assert "token_file" not in turn.hints[hashicorp_agent.CONFIGURATION]
+    poll = await system.poll({CONFIGURATION: answer})
+    assert names(poll) == dict.fromkeys(system.addresses, "") | {system.addresses[0]: own_name(system)}
+    assert poll.status.term == 2
+    assert words.lower() in poll.hints[hashicorp_agent.CONFIGURATION].lower()
+    assert "token_file" not in poll.hints[hashicorp_agent.CONFIGURATION]
 
 
-async def test_a_configuration_without_an_answer_costs_no_turn(system):
+async def test_a_configuration_without_an_answer_costs_no_poll(system):
     """A restarted Consul server answers only after its first contact with a leader."""
     adapter, api = system.adapter(), Direct({SELF: system.own()}, HASTE)
     for _ in range(FULL_POLL_EVERY + 1):
@@ -509,7 +415,7 @@ async def test_a_server_that_does_not_report_its_own_state_still_names_the_leade
 
 async def test_more_peers_than_a_cluster_can_have_are_malformed(system):
     peers = [f"10.0.{n // 250}.{n % 250}:1" for n in range(257)]
-    await failure(system.turn(NO_TOKEN | {PEERS: returns(peers)}), "malformed", "at most 256 servers")
+    await failure(system.poll(NO_TOKEN | {PEERS: returns(peers)}), "malformed", "at most 256 servers")
 
 
 @pytest.mark.parametrize(
@@ -519,28 +425,28 @@ async def test_more_peers_than_a_cluster_can_have_are_malformed(system):
 )
 async def test_a_server_that_ran_raft_protocol_2_has_its_address_as_id(system, version, members, monkeypatch):
     monkeypatch.setattr(Api, "host", "203.0.113.1")
-    turn = await system.turn(system.own_with(protocol_version=version, latest_configuration=members))
-    assert turn.identity == NodeIdentity(A, A, system.heartbeat_timeout)
-    assert "id" not in turn.hints
+    poll = await system.poll(system.own_with(protocol_version=version, latest_configuration=members))
+    assert poll.identity == NodeIdentity(A, A, system.heartbeat_timeout)
+    assert "id" not in poll.hints
 
 
 @pytest.mark.parametrize("other", [("x", LOCAL[0]), (B, B)], ids=["protocol 3", "upgraded"])
 async def test_a_removed_server_still_reports_its_id(system, other):
-    turn = await system.turn(system.own_with(latest_configuration=printed(other)))
-    assert turn.identity.id not in {other[0], ""}
-    assert turn.identity.address == ""
-    assert "id" not in turn.hints
+    poll = await system.poll(system.own_with(latest_configuration=printed(other)))
+    assert poll.identity.id not in {other[0], ""}
+    assert poll.identity.address == ""
+    assert "id" not in poll.hints
 
 
 async def test_a_leader_with_a_new_address_names_itself(system):
     """The configuration has the leader's earlier address until the leader changes it."""
-    turn = await system.turn(system.own_with({"leader_addr": "10.9.9.9:1"}, state="Leader"))
-    assert (turn.status.leader_id, turn.status.leader_address) == (turn.identity.id, "10.9.9.9:1")
+    poll = await system.poll(system.own_with({"leader_addr": "10.9.9.9:1"}, state="Leader"))
+    assert (poll.status.leader_id, poll.status.leader_address) == (poll.identity.id, "10.9.9.9:1")
 
 
 async def test_the_reported_id_takes_precedence_over_the_configured_one(system):
-    turn = await system.turn(node_id=system.addresses[1])
-    assert Server(turn.identity.id, system.addresses[0], name=system.names[0]) in turn.members.servers
+    poll = await system.poll(node_id=system.addresses[1])
+    assert Server(poll.identity.id, system.addresses[0], name=system.names[0]) in poll.members.servers
 
 
 @pytest.mark.parametrize(
@@ -552,20 +458,20 @@ async def test_consul_reports_its_heartbeat_timeout(reported, seconds):
     body = CONSUL.own()
     del body["DebugConfig"]
     answer = returns(body if reported is None else body | {"DebugConfig": reported})
-    assert (await CONSUL.turn({SELF: answer})).identity.heartbeat_timeout == seconds
+    assert (await CONSUL.poll({SELF: answer})).identity.heartbeat_timeout == seconds
 
 
 @pytest.mark.parametrize("text", ["", "1", "soon", "11m", "1ms"])
 async def test_an_invalid_heartbeat_timeout_of_consul_is_malformed(text):
     body = CONSUL.own() | {"DebugConfig": {"ConsulRaftHeartbeatTimeout": text}}
-    await failure(CONSUL.turn({SELF: returns(body)}), "malformed")
+    await failure(CONSUL.poll({SELF: returns(body)}), "malformed")
 
 
 @pytest.mark.parametrize(("multiplier", "seconds"), [(None, 1.0), (0, 1.0), (1, 1.0), (5, 5.0)])
 async def test_nomad_s_heartbeat_timeout_follows_from_its_raft_multiplier(multiplier, seconds):
     body = NOMAD.own()
     body["config"]["Server"]["RaftMultiplier"] = multiplier
-    assert (await NOMAD.turn({SELF: returns(body)})).identity.heartbeat_timeout == seconds
+    assert (await NOMAD.poll({SELF: returns(body)})).identity.heartbeat_timeout == seconds
 
 
 NOMAD_CLIENT = {"config": {}, "member": {"Name": "", "Addr": None, "Tags": None}}
@@ -580,14 +486,14 @@ NOMAD_CLIENT = {"config": {}, "member": {"Name": "", "Addr": None, "Tags": None}
     ],
 )
 async def test_a_client_agent_is_not_a_server(system, body):
-    await failure(system.turn({SELF: returns(body)}), "status", "expected a server, got a client agent")
+    await failure(system.poll({SELF: returns(body)}), "status", "expected a server, got a client agent")
 
 
 async def test_a_nomad_server_without_its_id_tag_is_found_by_its_address(monkeypatch):
     monkeypatch.setattr(Api, "host", "127.0.3.1")
     body = NOMAD.own()
     own_id = body["member"]["Tags"].pop("id")
-    assert (await NOMAD.turn({SELF: returns(body)})).identity == NodeIdentity(own_id, "127.0.3.1:4647", 1.0)
+    assert (await NOMAD.poll({SELF: returns(body)})).identity == NodeIdentity(own_id, "127.0.3.1:4647", 1.0)
 
 
 @pytest.mark.parametrize(
@@ -601,9 +507,9 @@ async def test_a_server_of_nomad_can_have_a_directory_of_its_own(own, data_dir, 
 
 
 async def test_nomad_needs_no_management_token():
-    turn = await NOMAD.turn({CONFIGURATION: denied()})
-    assert names(turn)[NOMAD.addresses[0]] == NOMAD.names[0]
-    assert turn.hints == {}
+    poll = await NOMAD.poll({CONFIGURATION: denied()})
+    assert names(poll)[NOMAD.addresses[0]] == NOMAD.names[0]
+    assert poll.hints == {}
 
 
 @pytest.mark.parametrize(
@@ -644,20 +550,20 @@ async def test_the_metrics_of_a_server_that_may_just_have_restarted_prove_no_sta
 )
 async def test_a_server_that_cannot_check_tokens_keeps_its_id_and_reports_no_leader(system, answer):
     """The adapter is new, as after a reload."""
-    known, adapter = await system.turn(), system.adapter()
+    known, adapter = await system.poll(), system.adapter()
     adapter.situation = Situation(own_id=known.identity.id, servers=known.members.servers)
     node = system.node({SELF: answer, CONFIGURATION: answer, WHOAMI: answer, LEADER: returns("")})
-    turn = await ask_once(node, adapter, token="valid", within=HASTE)
-    assert (turn.identity, turn.members, turn.status.leader_id) == (known.identity, None, "")
+    poll = await ask_once(node, adapter, token="valid", within=HASTE)
+    assert (poll.identity, poll.members, poll.status.leader_id) == (known.identity, None, "")
     assert adapter.refused_token == ""
     if answer is hangs:
         assert node.paths() == [SELF, LEADER], "a second timeout would use up the turn"
     else:
-        assert "no leader" in turn.hints[SELF]
+        assert "no leader" in poll.hints[SELF]
 
 
 async def test_a_sidecar_whose_token_was_removed_uses_addresses_like_the_others(system):
-    known, adapter = await system.turn(), system.adapter()
+    known, adapter = await system.poll(), system.adapter()
     adapter.situation = Situation(own_id=known.identity.id, servers=known.members.servers)
-    turn = await ask_once(system.node(NO_TOKEN), adapter)
-    assert {server.id for server in turn.members.servers} == set(system.addresses)
+    poll = await ask_once(system.node(NO_TOKEN), adapter)
+    assert {server.id for server in poll.members.servers} == set(system.addresses)

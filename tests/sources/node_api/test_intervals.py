@@ -94,7 +94,7 @@ async def test_failed_requests_are_repeated_at_once_for_five_seconds_after_a_nod
 
 
 @pytest.mark.parametrize("delay", [1, 2, 4])
-async def test_a_server_that_is_always_slower_than_a_turn_still_shows_its_hang(delay):
+async def test_a_server_that_is_always_slower_than_a_poll_still_shows_its_hang(delay):
     api, intervals, sent, found = Direct({}, timeout=0), Intervals(), {}, {}
     for now in range(40):
         if request := sent.get(now - delay):

@@ -3,51 +3,13 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import (
-    Configuration,
-    NodeIdentity,
-    NodeStatus,
-    Role,
-    Server,
-    Suffrage,
-)
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, NodeStatus, Role, Server, Suffrage
 from raft_exporter.config.schema import JsonFieldsConfig, NodeConfig
 from raft_exporter.sources.node_api.described import JsonAdapter
 from raft_exporter.sources.node_api.json_fields import find
-from tests.sources.node_api.fake import (
-    Node,
-    ask_once,
-    asking,
-    failure,
-    json_adapter,
-    returns,
-)
+from tests.sources.node_api.fake import Node, ask_once, asking, failure, json_adapter, returns
+from tests.sources.node_api.json_answers import FIELDS, RAFT
 
-FIELDS = JsonFieldsConfig(
-    id="raft.self.id",
-    address="raft.self.address",
-    role="raft.state",
-    term="raft.stats.term",
-    last_log_index="raft.stats.last",
-    commit_index="raft.stats.commit",
-    applied_index="raft.stats.applied",
-    leader_id="raft.leader",
-    last_contact="raft.contact",
-    servers="raft.servers",
-)
-RAFT = {
-    "self": {"id": "n1", "address": "a:1"},
-    "state": "FOLLOWER",
-    "stats": {"term": 3, "last": "10", "commit": 0, "applied": "8"},
-    "leader": "n2",
-    "contact": "46ms",
-    "servers": [
-        {"id": "n1", "address": "a:1", "suffrage": "VOTER"},
-        {"id": "n2", "address": "b:1", "suffrage": True},
-        {"id": "n3", "address": "c:1", "suffrage": False},
-        {"id": "n4", "address": "d:1", "suffrage": "Staging"},
-    ],
-}
 STATUS = NodeStatus(
     role=Role.FOLLOWER,
     term=3,
@@ -61,18 +23,18 @@ STATUS = NodeStatus(
 )
 
 
-async def turn(body, fields=FIELDS, kind="application/json"):
+async def poll(body, fields=FIELDS, kind="application/json"):
     node = Node({"/raft": returns(body, kind=kind)})
     return await ask_once(node, json_adapter(fields), path="/raft?verbose=1")
 
 
 async def changed(fields=FIELDS, **changes):
-    return await turn({"raft": RAFT | changes}, fields)
+    return await poll({"raft": RAFT | changes}, fields)
 
 
 @pytest.mark.parametrize("kind", ["application/json", "text/plain; charset=utf-8"])
 async def test_each_field_is_read_from_its_path(kind):
-    found = await turn({"raft": RAFT}, kind=kind)
+    found = await poll({"raft": RAFT}, kind=kind)
     servers = (
         Server("n1", "a:1"),
         Server("n2", "b:1"),
@@ -113,22 +75,22 @@ def test_paths_can_contain_keys_with_dots_and_list_positions(path, found):
 )
 async def test_a_path_without_a_value_is_a_hint(path):
     body = {"a": {}, "list": [1, 2], "text": "abc", "number": 7, "term": 3}
-    found = await turn(body, JsonFieldsConfig(term="term", commit_index=path))
+    found = await poll(body, JsonFieldsConfig(term="term", commit_index=path))
     assert found.evidence == [NodeStatus(role=Role.UNKNOWN, term=3, heartbeats=False)]
     assert found.hints == {"node.api.fields.commit_index": f"the answer has no field {path!r}"}
 
 
 async def test_a_hint_disappears_when_the_value_appears():
     node = Node({"/": returns({"r": "leader"})})
-    async with asking(node, json_adapter(JsonFieldsConfig(term="t", role="r"))) as turns:
-        assert list((await turns()).hints) == ["node.api.fields.term"]
+    async with asking(node, json_adapter(JsonFieldsConfig(term="t", role="r"))) as polls:
+        assert list((await polls()).hints) == ["node.api.fields.term"]
         node.answers["/"] = returns({"r": "leader", "t": 1})
-        assert not (await turns()).hints
+        assert not (await polls()).hints
 
 
 async def test_an_answer_without_any_field_is_malformed():
     await failure(
-        turn({"error": "not found"}), "malformed", "expected the fields of node.api.fields, found none"
+        poll({"error": "not found"}), "malformed", "expected the fields of node.api.fields, found none"
     )
 
 

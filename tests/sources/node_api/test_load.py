@@ -21,8 +21,8 @@ from raft_exporter.sources.node_api.vault import VaultAdapter
 from tests.sources.fakes import advance
 from tests.sources.node_api.bodies import consul_self, nomad_self, rqlite_status
 from tests.sources.node_api.fake import Node, ask_once, asking, returns
-from tests.sources.node_api.test_node_source import beside
-from tests.sources.node_api.test_vault import (
+from tests.sources.node_api.running_source import beside
+from tests.sources.node_api.vault_answers import (
     AUTOPILOT,
     CONFIGURATION,
     DENIED,
@@ -50,10 +50,10 @@ def adapter_in(situation):
     return adapter
 
 
-async def audited(node, turns, count):
+async def audited(node, polls, count):
     """Return the requests of so many turns that the server writes to its audit log."""
     node.paths()
-    await turns(count)
+    await polls(count)
     found = Counter(node.paths())
     assert (found.pop(HEALTH), found.pop(LEADER)) == (count, count)
     del found[SEAL_STATUS]
@@ -96,9 +96,9 @@ async def audited(node, turns, count):
     ],
 )
 async def test_a_minute_without_a_change_has_few_audited_requests(node, situation, expected):
-    async with asking(node, adapter_in(situation), token="root") as turns:
-        await turns(130)
-        assert await audited(node, turns, 60) == expected
+    async with asking(node, adapter_in(situation), token="root") as polls:
+        await polls(130)
+        assert await audited(node, polls, 60) == expected
 
 
 @pytest.mark.parametrize(("is_well", "healthy"), [(False, True), (True, False)])
@@ -106,9 +106,9 @@ async def test_the_opinion_of_the_active_node_is_recent_while_a_member_has_a_pro
     body = autopilot()
     body["data"]["servers"]["n3"]["healthy"] = healthy
     node = active(autopilot=returns(body))
-    async with asking(node, adapter_in(replace(WELL, is_well=is_well)), token="root") as turns:
-        await turns(130)
-        assert (await audited(node, turns, 60))[AUTOPILOT] == 6
+    async with asking(node, adapter_in(replace(WELL, is_well=is_well)), token="root") as polls:
+        await polls(130)
+        assert (await audited(node, polls, 60))[AUTOPILOT] == 6
 
 
 async def test_a_new_field_that_keeps_changing_adds_no_audited_requests(monkeypatch):
@@ -120,44 +120,44 @@ async def test_a_new_field_that_keeps_changing_adds_no_audited_requests(monkeypa
 
     monkeypatch.setattr(vault_answers, "_HEALTH", Decoder(Extended))
     node = standby(health=changing)
-    async with asking(node, adapter_in(WELL), token="root") as turns:
-        await turns(10)
-        assert await audited(node, turns, 60) == {CONFIGURATION: 2, METRICS: 2}
+    async with asking(node, adapter_in(WELL), token="root") as polls:
+        await polls(10)
+        assert await audited(node, polls, 60) == {CONFIGURATION: 2, METRICS: 2}
 
 
 async def test_the_last_answers_apply_between_two_requests():
     node = standby()
-    async with asking(node, adapter_in(WELL), token="root") as turns:
-        await turns(10)
+    async with asking(node, adapter_in(WELL), token="root") as polls:
+        await polls(10)
         node.answers[LEADER] = leader(index=40)
-        assert await audited(node, turns, 5) == {}
-        status = (await turns()).status
+        assert await audited(node, polls, 5) == {}
+        status = (await polls()).status
     assert (status.role, status.leader_id, status.term, status.commit_index) == (Role.FOLLOWER, "n1", 3, 40)
 
 
 @pytest.mark.parametrize("change", ["another source", "health", "active node"])
 async def test_a_change_is_followed_at_once(change):
     node, adapter = standby(), adapter_in(WELL)
-    async with asking(node, adapter, token="root") as turns:
-        await turns(10)
+    async with asking(node, adapter, token="root") as polls:
+        await polls(10)
         node.answers[CONFIGURATION] = N2_LEADS
-        assert (await turns()).status.leader_id == "n1"
+        assert (await polls()).status.leader_id == "n1"
         if change == "another source":
             adapter.situation = replace(WELL, summary="n1 is suspect")
         elif change == "health":
             node.answers[HEALTH] = health(200)
         else:
             node.answers[LEADER] = leader(is_self=True)
-            await turns()
-        assert (await turns()).status.leader_id == "n2"
+            await polls()
+        assert (await polls()).status.leader_id == "n2"
 
 
-async def test_a_new_problem_is_watched_in_each_turn_and_then_less():
+async def test_a_new_problem_is_watched_in_each_poll_and_then_less():
     node, adapter = standby(), adapter_in(WELL)
-    async with asking(node, adapter, token="root") as turns:
-        await turns(10)
+    async with asking(node, adapter, token="root") as polls:
+        await polls(10)
         adapter.situation = replace(WELL, summary="n3 is offline", is_well=False)
-        assert [(await audited(node, turns, 30))[CONFIGURATION] for _ in range(5)] == [30, 6, 6, 6, 1]
+        assert [(await audited(node, polls, 30))[CONFIGURATION] for _ in range(5)] == [30, 6, 6, 6, 1]
 
 
 async def test_after_a_refusal_of_a_rate_limit_a_problem_causes_no_burst_of_requests():
@@ -213,10 +213,10 @@ def test_the_situation_changes_with_the_state_of_a_member():
     state = cluster._tables["n2"]
     before = Situation.of(state, cluster._turns)
     assert (before.is_well, before.sees_logs, before.sees_main_loop) == (True, True, False)
-    cluster.turn()
+    cluster.poll()
     assert replace(Situation.of(state, cluster._turns), reporting_leader=before.reporting_leader) == before
     cluster._down = True
-    cluster.turn()
+    cluster.poll()
     after = Situation.of(state, cluster._turns)
     assert (after.summary == before.summary, after.is_well) == (False, False)
 
@@ -228,7 +228,7 @@ class Server:
         self.throttle = Throttle(Adapter.is_limited, InputCounters())
         self.requests = []
 
-    async def turn(self, answer=None):
+    async def poll(self, answer=None):
         """Send a request, and give up unless there is an answer. Return the result."""
         sent = asyncio.create_task(self.throttle.send("/status", self._request))
         await self._settle()
@@ -260,25 +260,25 @@ async def server(monkeypatch):
     return Server()
 
 
-async def test_a_request_continues_after_its_turn_and_is_not_repeated_meanwhile(server):
-    assert [await server.turn() for _ in range(5)] == [None] * 5
+async def test_a_request_continues_after_its_poll_and_is_not_repeated_meanwhile(server):
+    assert [await server.poll() for _ in range(5)] == [None] * 5
     assert [each.done() for each in server.requests] == [False]
     await server.answer(HttpAnswer(200, "", b"old"))
-    assert await server.turn(OK) is OK
+    assert await server.poll(OK) is OK
     assert (len(server.requests), server.throttle.reason) == (2, "")
 
 
 async def test_three_late_answers_are_followed_by_a_pause(server):
     for _ in range(3):
         assert server.throttle.reason == ""
-        await server.turn()
+        await server.poll()
         advance(1.0)
         await server.answer(OK)
     assert server.throttle.reason == "the server responds slowly"
     advance(1.9)
-    assert (await server.turn(OK), len(server.requests)) == (None, 3)
+    assert (await server.poll(OK), len(server.requests)) == (None, 3)
     advance(0.2)
-    assert await server.turn(OK) is OK
+    assert await server.poll(OK) is OK
     advance(60)
     assert server.throttle.reason == ""
 
@@ -287,14 +287,14 @@ async def test_the_pauses_grow_while_a_rate_limit_refuses(server):
     sent_at = []
     for second in range(70):
         before = len(server.requests)
-        assert await server.turn(LIMITED) is LIMITED
+        assert await server.poll(LIMITED) is LIMITED
         sent_at += [second] * (len(server.requests) - before)
         advance(1.0)
     assert sent_at == [0, 2, 6, 14, 30, 46, 62]
 
 
 async def test_the_end_of_the_source_ends_its_requests(server):
-    await server.turn()
+    await server.poll()
     server.throttle.close()
     await server.answer(OK)
     await asyncio.sleep(0)

@@ -21,8 +21,8 @@ from tests.serving import serving
 from tests.sources import fakes
 from tests.sources.fake_tls import CA, OTHER_CA, Front, server_context
 from tests.sources.fakes import Script, always, in_background
+from tests.sources.telemetry.expositions import ALIVE, LEADER, beats, body
 from tests.sources.telemetry.listener import Listener
-from tests.sources.telemetry.test_prometheus import ALIVE, LEADER, beats, body
 from tests.waiting import until
 
 http = partial(fakes.http, kind="text/plain; version=0.0.4; charset=utf-8")

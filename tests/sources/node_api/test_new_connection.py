@@ -16,7 +16,7 @@ from raft_exporter.sources.node_api.source import ApiTiming
 from tests.sources.fake_tls import certificate, client_config, server_context
 from tests.sources.node_api.bodies import rqlite_status
 from tests.sources.node_api.fake import PATIENCE, Node, returns, served
-from tests.sources.node_api.test_node_source import Source
+from tests.sources.node_api.running_source import Source
 from tests.waiting import until
 
 DAY = 86400
@@ -58,11 +58,11 @@ async def test_a_new_certificate_is_seen_without_a_request_although_the_old_conn
 async def test_without_a_connection_only_the_end_of_an_expired_certificate_stays(tmp_path, why, days, stays):
     async with watched(server_context(), client_config(tmp_path)) as (source, _):
         await until(lambda: days_left(source) == 1)
-        turns = []
-        source._interval = lambda: turns.append(0) or 0.0
+        polls = []
+        source._interval = lambda: polls.append(0) or 0.0
         source.failure, source.failure_sign = "tls" if why else "refused", why
         source.new_connections.certificate = Certificate(0, time.time() + days * DAY)
-        await until(lambda: turns)
+        await until(lambda: polls)
         assert days_left(source) == (days if stays else None)
 
 

@@ -3,7 +3,6 @@
 import asyncio
 import logging
 import ssl
-from contextlib import asynccontextmanager
 from typing import get_args
 
 import pytest
@@ -16,55 +15,19 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     StatusLost,
 )
-from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
+from raft_exporter.config.schema import ApiConfig, ApiKind
 from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile
 from raft_exporter.sources.node_api.registry import class_of, detect_system, headers_of
-from raft_exporter.sources.node_api.source import SOURCE, ApiTiming, NodeSource
+from raft_exporter.sources.node_api.source import SOURCE, ApiTiming
 from tests.sources.fakes import rejected
 from tests.sources.node_api.bodies import CONSUL, captured, consul_self, rqlite_status
-from tests.sources.node_api.fake import (
-    HASTE,
-    PATIENCE,
-    Node,
-    client,
-    denied,
-    failure,
-    hangs,
-    returns,
-    served,
-    stop_patient_requests,
-)
+from tests.sources.node_api.fake import HASTE, PATIENCE, Node, client, denied, failure, hangs, returns, served
+from tests.sources.node_api.running_source import Source, beside
 
 SEAL = returns({"sealed": False, "storage_type": "raft", "initialized": True})
-
-
-class Source(NodeSource):
-    """The API source of a node. The test starts each turn."""
-
-    def __init__(self, url, session, **config):
-        self.inputs = InputCounters()
-        self.evidence = []
-        self.timing = ApiTiming(1.0, PATIENCE)
-        node = NodeConfig(api=ApiConfig(url=url, **config))
-        super().__init__(
-            node, session, timing=lambda: self.timing, take=self.evidence.append, inputs=self.inputs
-        )
-
-    async def update(self):
-        self.evidence.clear()
-        await self.poll()
-        return list(self.evidence)
-
-
-@asynccontextmanager
-async def beside(node, **config):
-    async with served(node) as url, open_session() as session:
-        yield Source(url, session, **config)
-        await stop_patient_requests()
 
 
 async def test_the_kind_is_detected_once():
@@ -91,8 +54,8 @@ async def test_the_status_is_lost_after_three_failures_and_comes_back(caplog):
         await source.update()
         assert (node.paths(), source.error) == (["/status"], ""), "a configured kind is not detected"
         node.answers["/status"] = returns({}, 500)
-        turns = [(await source.update(), source.inputs.up[SOURCE]) for _ in range(4)]
-        assert turns == [([], True), ([], True), ([StatusLost()], False), ([], False)]
+        polls = [(await source.update(), source.inputs.up[SOURCE]) for _ in range(4)]
+        assert polls == [([], True), ([], True), ([StatusLost()], False), ([], False)]
         assert rejected(source.inputs) == {"status": 4}
         assert source.error == "/status: expected status 200, got 500 (Internal Server Error)"
         hint, *changes = caplog.records
@@ -125,7 +88,7 @@ async def test_a_port_that_opens_again_is_reported_also_if_the_api_does_not_work
         assert [await source.update(), await source.update()] == [[StatusLost(refused=False)], []]
 
 
-async def test_one_timeout_covers_all_requests_of_a_turn():
+async def test_one_timeout_covers_all_requests_of_a_poll():
     async with beside(Node({"/status": hangs}), kind="rqlite") as source:
         source.timing = ApiTiming(1.0, HASTE)
         assert await source.update() == []
@@ -301,7 +264,7 @@ def test_a_file_without_one_token_is_an_error(content, tmp_path):
 
 
 @pytest.mark.parametrize(("removed", "evidence"), [(False, [StatusLost(sealed=True)]), (True, [])])
-async def test_a_sealed_server_is_reported_in_each_turn(removed, evidence):
+async def test_a_sealed_server_is_reported_in_each_poll(removed, evidence):
     health = {"initialized": True, "sealed": True, "standby": True, "removed_from_cluster": removed}
     async with beside(Node({"/v1/sys/health": returns(health, 503)}), kind="vault") as source:
         assert [await source.update() for _ in range(2)] == [evidence] * 2

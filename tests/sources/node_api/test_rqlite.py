@@ -4,25 +4,13 @@ import base64
 
 import pytest
 
-from raft_exporter.cluster.evidence import (
-    Configuration,
-    NodeIdentity,
-    Role,
-    Server,
-    Suffrage,
-)
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, Server, Suffrage
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY
 from raft_exporter.sources.node_api.rqlite import RqliteAdapter
 from tests.sources.node_api.bodies import RQLITE, captured, rqlite_status
-from tests.sources.node_api.fake import (
-    Node,
-    ask_once,
-    asking,
-    failure,
-    returns,
-)
+from tests.sources.node_api.fake import Node, ask_once, asking, failure, returns
 
 ADDRESSES = {"r1": "127.0.1.1:4002", "r2": "127.0.1.2:4002", "r3": "127.0.1.3:4002"}
 MEMBERS = Configuration(tuple(Server(name, address) for name, address in ADDRESSES.items()))
@@ -35,7 +23,7 @@ def store(**changes):
     return returns(body | {"store": content})
 
 
-async def turn(answer):
+async def poll(answer):
     return await ask_once(Node({"/status": answer}), RqliteAdapter())
 
 
@@ -50,7 +38,7 @@ async def turn(answer):
     ],
 )
 async def test_every_recorded_state_is_read(recorded, own, role, leader, term):
-    opinion, identity, members, status = (await turn(returns(captured(RQLITE, recorded)["/status"]))).evidence
+    opinion, identity, members, status = (await poll(returns(captured(RQLITE, recorded)["/status"]))).evidence
     assert opinion.version == "10"
     assert identity == NodeIdentity(own, ADDRESSES[own], heartbeat_timeout=1.0)
     assert members == MEMBERS
@@ -60,21 +48,21 @@ async def test_every_recorded_state_is_read(recorded, own, role, leader, term):
 
 async def test_only_status_is_requested():
     node = Node({"/status": store()})
-    async with asking(node, RqliteAdapter()) as turns:
-        lengths = [len((await turns()).evidence) for _ in range(FULL_POLL_EVERY + 1)]
+    async with asking(node, RqliteAdapter()) as polls:
+        lengths = [len((await polls()).evidence) for _ in range(FULL_POLL_EVERY + 1)]
     assert set(node.paths()) == {"/status"}
     assert lengths == [4, *[1] * (FULL_POLL_EVERY - 1), 4]
 
 
 @pytest.mark.parametrize("opened", [True, {}, None], ids=["before 8.21.3", "since 8.21.3", "missing"])
 async def test_the_store_s_open_field_has_several_types(opened):
-    assert (await turn(store(open=opened))).status.role is Role.FOLLOWER
+    assert (await poll(store(open=opened))).status.role is Role.FOLLOWER
 
 
 @pytest.mark.parametrize("spell", [str.lower, str.capitalize])
 @pytest.mark.parametrize("suffrage", Suffrage)
 async def test_suffrage_is_read_in_lower_case_and_capitalized(suffrage, spell):
-    found = await turn(store(nodes=[{"id": "r1", "addr": "a:1", "suffrage": spell(suffrage)}]))
+    found = await poll(store(nodes=[{"id": "r1", "addr": "a:1", "suffrage": spell(suffrage)}]))
     assert found.members == Configuration((Server("r1", "a:1", suffrage),))
 
 
@@ -88,18 +76,18 @@ async def test_suffrage_is_read_in_lower_case_and_capitalized(suffrage, spell):
     ],
 )
 async def test_the_leader_s_id_and_address_complete_each_other(leader, expected):
-    status = (await turn(store(leader=leader))).status
+    status = (await poll(store(leader=leader))).status
     assert (status.leader_id, status.leader_address) == expected
 
 
 async def test_an_old_version_without_id_and_nodes_reports_only_its_state():
-    _, status = (await turn(store(node_id=None, nodes=None))).evidence
+    _, status = (await poll(store(node_id=None, nodes=None))).evidence
     assert (status.role, status.leader_id) == (Role.FOLLOWER, "r2")
 
 
 @pytest.mark.parametrize(("text", "seconds"), [("1m0.5s", 60.5), (None, None)])
 async def test_the_heartbeat_timeout_comes_from_the_store(text, seconds):
-    assert (await turn(store(heartbeat_timeout=text))).identity.heartbeat_timeout == seconds
+    assert (await poll(store(heartbeat_timeout=text))).identity.heartbeat_timeout == seconds
 
 
 @pytest.mark.parametrize(
@@ -118,7 +106,7 @@ async def test_the_heartbeat_timeout_comes_from_the_store(text, seconds):
     ids=lambda changes: str(changes)[:40],
 )
 async def test_an_invalid_store_is_malformed(changes):
-    await failure(turn(store(**changes)), "malformed")
+    await failure(poll(store(**changes)), "malformed")
 
 
 @pytest.mark.parametrize(
@@ -137,7 +125,7 @@ async def test_an_invalid_store_is_malformed(changes):
     ],
 )
 async def test_an_error_names_what_is_missing(answer, reason, end):
-    assert str(await failure(turn(answer), reason)).endswith(end)
+    assert str(await failure(poll(answer), reason)).endswith(end)
 
 
 async def test_user_and_password_are_sent_as_basic_authentication():

@@ -15,19 +15,19 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.sources.node_api.vault_answers import HA_STATUS
 from raft_exporter.sources.node_api.vault_seal import BACKEND_STATUS
-from tests.sources.node_api import test_vault as vault
+from tests.sources.node_api import vault_answers as vault
+from tests.sources.node_api.agent_answers import CONSUL, NOMAD, SELF
 from tests.sources.node_api.fake import asking, failure, returns
-from tests.sources.node_api.test_gossip import both, gossip, opinion, own_member
-from tests.sources.node_api.test_hashicorp_agent import CONSUL, NOMAD, SELF
-from tests.sources.node_api.test_vault_token import GRANTED, keeper_with
+from tests.sources.node_api.gossip_answers import both, gossip, opinion, own_member
+from tests.sources.node_api.vault_login import GRANTED, keeper_with
 
 TRANSIT = returns({"type": "transit", "recovery_seal": True, "storage_type": "raft"})
 DISABLED = b'{"errors": ["path disabled in replication DR secondary mode"]}'
 
 
-async def last_opinion(node, adapter, turns=1):
+async def last_opinion(node, adapter, polls=1):
     async with asking(node, adapter, token="root") as ask:
-        found = [each for _ in range(turns) for each in (await ask()).of(ServerOpinion)]
+        found = [each for _ in range(polls) for each in (await ask()).of(ServerOpinion)]
     return found[-1]
 
 
@@ -60,7 +60,7 @@ async def test_only_a_community_edition_means_each_server_to_vote(system, tags, 
 @both
 @pytest.mark.parametrize(("build", "has_hint"), [("1.21.4:abc", False), ("1.21.4+ent:abc", True), ("", True)])
 async def test_a_hint_says_that_an_agent_s_non_voters_may_wait_unnoticed(system, build, has_hint):
-    assert (PROMOTIONS in (await system.turn(with_nonvoter(system, build=build))).hints) is has_hint
+    assert (PROMOTIONS in (await system.poll(with_nonvoter(system, build=build))).hints) is has_hint
 
 
 @pytest.mark.parametrize(
@@ -73,8 +73,8 @@ async def test_a_hint_says_that_the_autopilot_of_vault_lacks_the_node_types(nonv
     node = vault.active(
         autopilot=returns(body), configuration=returns(vault.configuration(nonvoter=nonvoter))
     )
-    async with asking(node, VaultAdapter(), token="root") as turns:
-        assert (PROMOTIONS in (await turns(2)).hints) is has_hint
+    async with asking(node, VaultAdapter(), token="root") as polls:
+        assert (PROMOTIONS in (await polls(2)).hints) is has_hint
 
 
 @both
@@ -94,7 +94,7 @@ async def test_the_raft_address_of_nomad_is_not_that_for_its_clients():
 @both
 @pytest.mark.parametrize("alive", [True, False])
 async def test_the_gossip_shows_a_member_that_runs_at_a_new_address(system, alive):
-    peer = (await system.turn()).members.servers[1]
+    peer = (await system.poll()).members.servers[1]
     found = await opinion(system, gossip(system, (peer.id, alive, {})))
     assert found.moved == (((peer.id, f"10.0.0.9:{peer.address[-4:]}"),) if alive else ())
 
@@ -111,8 +111,8 @@ async def test_a_server_reports_its_settings_for_snapshots(system):
 @pytest.mark.parametrize(("clients", "requests"), [(5, 4), (200, 1)])
 async def test_a_consul_that_ignores_the_filter_is_rarely_asked_for_many_clients(clients, requests):
     node = CONSUL.node(gossip(CONSUL, *((f"c{each}", True, {"port": ""}) for each in range(clients))))
-    async with asking(node, CONSUL.adapter()) as turns:
-        await turns(4 * FULL_POLL_EVERY)
+    async with asking(node, CONSUL.adapter()) as polls:
+        await polls(4 * FULL_POLL_EVERY)
     assert node.paths().count(MEMBERS) == requests
 
 
@@ -138,14 +138,14 @@ async def test_during_an_automated_upgrade_no_vault_server_is_meant_to_vote(stat
 )
 async def test_the_program_and_its_seal_select_the_profile(health, name, seal, auto_unseal):
     adapter = VaultAdapter()
-    await vault.turn(vault.standby(health=vault.health(**health), seal=seal), adapter)
+    await vault.poll(vault.standby(health=vault.health(**health), seal=seal), adapter)
     assert adapter.product == Product(name, health.get("version", "2.7.2"), auto_unseal)
 
 
 async def test_a_server_that_is_sealed_from_the_start_reports_its_seal():
     adapter = VaultAdapter()
     await failure(
-        vault.turn(vault.standby(health=vault.health(503, sealed=True), seal=TRANSIT), adapter), "sealed"
+        vault.poll(vault.standby(health=vault.health(503, sealed=True), seal=TRANSIT), adapter), "sealed"
     )
     assert adapter.product.auto_unseal
 
@@ -212,7 +212,7 @@ async def test_a_restarted_server_is_asked_again_for_the_state_of_its_seal():
     adapter, node = VaultAdapter(), with_gauge(None)
     await last_opinion(node, adapter, 10)
     with pytest.raises(SealedError):
-        await vault.turn(vault.standby(health=vault.health(503, sealed=True), seal=TRANSIT), adapter)
+        await vault.poll(vault.standby(health=vault.health(503, sealed=True), seal=TRANSIT), adapter)
     node.answers[BACKEND_STATUS] = returns({"healthy": False})
     assert (await last_opinion(node, adapter, 10)).seal_fails
 
@@ -300,10 +300,10 @@ async def test_a_dr_secondary_names_its_leader_among_the_configured_members(heal
     adapter = VaultAdapter(NodeConfig(id=None if is_self else "n2"))
     hosts = {"n1": "127.0.0.1:28301", "n2": "127.0.0.2:28302", "n3": "127.0.0.3:28303"}
     adapter.situation = Situation(servers=tuple(Server(*each) for each in hosts.items()))
-    turn = await vault.turn(node, adapter)
-    assert (turn.identity.id, turn.status.role, turn.status.leader_id) == expected
-    assert turn.members is None
-    assert all(isinstance(each, OptionalHint) for each in turn.hints.values())
+    poll = await vault.poll(node, adapter)
+    assert (poll.identity.id, poll.status.role, poll.status.leader_id) == expected
+    assert poll.members is None
+    assert all(isinstance(each, OptionalHint) for each in poll.hints.values())
 
 
 async def test_a_dr_secondary_refuses_no_login_and_gets_a_token_after_its_promotion(tmp_path):
@@ -318,4 +318,4 @@ async def test_a_dr_secondary_refuses_no_login_and_gets_a_token_after_its_promot
 
 async def test_a_removed_server_is_not_taken_for_a_sealed_one():
     node = vault.standby(health=vault.health(530, sealed=True, removed_from_cluster=True))
-    await failure(vault.turn(node), "removed")
+    await failure(vault.poll(node), "removed")

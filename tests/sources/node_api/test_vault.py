@@ -26,172 +26,48 @@ from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.sources.node_api.vault_answers import Metrics, StateEntries, Terms, read_metrics
 from tests.sources.any_json import spoiled
-from tests.sources.node_api.fake import (
-    HASTE,
-    Direct,
-    Node,
-    ask,
-    ask_once,
-    asking,
-    failure,
-    hangs,
-    returns,
+from tests.sources.node_api.fake import HASTE, Direct, ask, asking, failure, hangs, returns
+from tests.sources.node_api.vault_answers import (
+    AUTOPILOT,
+    CONFIGURATION,
+    DENIED,
+    GOOD,
+    HA_LOST,
+    HEALTH,
+    LEADER,
+    METRICS,
+    N2_LEADS,
+    NO_FORWARDING,
+    SEAL_STATUS,
+    STARTING,
+    active,
+    autopilot,
+    configuration,
+    forwards_to_leader,
+    health,
+    leader,
+    poll,
+    redirect,
+    scrape,
+    scraped,
+    standby,
+    storage,
 )
 
-HEALTH = "/v1/sys/health"
-LEADER = "/v1/sys/leader"
-SEAL_STATUS = "/v1/sys/seal-status"
-CONFIGURATION = "/v1/sys/storage/raft/configuration"
-METRICS = "/v1/sys/metrics"
-AUTOPILOT = "/v1/sys/storage/raft/autopilot/state"
-PATHS = {
-    "health": HEALTH,
-    "leader": LEADER,
-    "seal": SEAL_STATUS,
-    "configuration": CONFIGURATION,
-    "metrics": METRICS,
-    "autopilot": AUTOPILOT,
-}
-NO_FORWARDING = "X-Vault-No-Request-Forwarding"
-
 FORWARDED_METRICS = returns({"errors": ["cannot forward local-only request"]}, 400)
-DENIED = returns({"errors": ["permission denied"]}, 403)
-STARTING = returns({"errors": ["local node not active but active cluster node not found"]}, 500)
 NO_PROMETHEUS = returns(b"prometheus is not enabled", 400, "text/plain")
-redirect = returns(b"", 307, headers={"Location": "http://127.0.0.1:1/"})
-
-
-def forwards_to_leader(answer):
-    """Answer as a standby that has to ask the active node: redirect a request that must not be forwarded."""
-    return lambda request: (redirect if NO_FORWARDING in request.headers else answer)(request)
-
-
-def health(status=429, **changed):
-    body = {
-        "initialized": True,
-        "sealed": False,
-        "standby": status != 200,
-        "replication_performance_mode": "primary",
-        "replication_dr_mode": "disabled",
-        "server_time_utc": 1795375455,
-        "version": "2.7.2",
-        "cluster_name": "vault-cluster-d043a39b",
-        "cluster_id": "6ba10f71-7df4-2d8f-3b5f-f3f9d4b8c0a1",
-    }
-    return returns(body | changed, status)
-
-
-def leader(*, is_self=False, index=33, **changed):
-    body = {
-        "ha_enabled": True,
-        "is_self": is_self,
-        "leader_cluster_address": "https://127.0.0.1:28301",
-    }
-    if index:
-        body |= {"raft_committed_index": index, "raft_applied_index": index}
-    if is_self:
-        body["active_time"] = "2026-11-22T19:23:53.50Z"
-    return returns(body | changed)
-
-
-def configuration(named="n1", ids=("n1", "n2", "n3"), nonvoter=""):
-    servers = [
-        {
-            "node_id": each,
-            "address": f"127.0.0.1:2830{each[1:]}",
-            "leader": each == named,
-            "protocol_version": "3",
-            "voter": each != nonvoter,
-        }
-        for each in ids
-    ]
-    return {
-        "request_id": "082b065e-3c61-f919-789c-cf913d6128f3",
-        "lease_id": "",
-        "renewable": False,
-        "lease_duration": 0,
-        "data": {"config": {"servers": servers, "index": 0}},
-        "wrap_info": None,
-        "warnings": None,
-        "auth": None,
-    }
-
-
-def autopilot(**contacts):
-    logs = {
-        each: {"id": each, "node_status": "alive", "last_contact": contact, "last_index": 33}
-        for each, contact in ({"n1": "0s", "n2": "4.25s", "n3": "879.5ms"} | contacts).items()
-    }
-    return {"data": {"failure_tolerance": 1, "healthy": True, "leader": "n1", "servers": logs}}
-
-
-GOOD = {
-    HEALTH: {"initialized": True, "sealed": False, "standby": True},
-    LEADER: {
-        "is_self": False,
-        "leader_cluster_address": "https://127.0.0.1:28301",
-        "raft_committed_index": 33,
-        "raft_applied_index": 33,
-    },
-    CONFIGURATION: configuration(),
-    AUTOPILOT: autopilot(),
-    SEAL_STATUS: {"storage_type": "raft"},
-}
-
-
-def scrape(own="n2", term=3, **entered):
-    return returns(scraped(own, term, **entered), kind="text/plain")
-
-
-def scraped(own="n2", term=3, **entered):
-    lines = ["# HELP vault_core_active vault_core_active", "vault_core_active 0"]
-    for state, count in entered.items():
-        name = f"vault_raft_state_{state}"
-        lines += [f"# HELP {name} {name}", f"# TYPE {name} counter", f"{name} {count}"]
-    for fact, value in ({"fsm_pending": 0, "term": term} if own is not None else {}).items():
-        name = f"vault_raft_storage_stats_{fact}"
-        lines += [f"# HELP {name} {name}", f"# TYPE {name} gauge"]
-        lines.append(f'{name}{{cluster="",peer_id="{own}"}} {value}')
-    return "\n".join([*lines, ""]).encode()
-
-
-def standby(**changed):
-    """A follower of n1, with changed answers. Their names are those of ``PATHS``."""
-    answers = {
-        "health": health(),
-        "leader": leader(),
-        "configuration": returns(configuration()),
-        "metrics": scrape(follower=1),
-        "autopilot": returns(autopilot()),
-    }
-    return Node({PATHS[name]: answer for name, answer in (answers | changed).items()})
-
-
-def active(**changed):
-    """The active node n1, with changed answers."""
-    metrics = scrape("n1", candidate=2, follower=2, leader=2)
-    return standby(**{"health": health(200), "leader": leader(is_self=True), "metrics": metrics} | changed)
-
-
-def storage(kind):
-    return returns({"type": "shamir", "sealed": False, "storage_type": kind})
-
-
-async def turn(node, adapter=None, token="root", **options):
-    return await ask_once(node, adapter or VaultAdapter(), token=token, **options)
 
 
 async def role_and_leader(node, adapter=None):
-    status = (await turn(node, adapter)).status
+    status = (await poll(node, adapter)).status
     return status.role, status.leader_id
 
 
 NO_LEADER = returns(configuration(None))
-N2_LEADS = returns(configuration("n2"))
 
 
 async def test_a_follower_is_read():
-    found = await turn(standby())
+    found = await poll(standby())
     assert found.identity == NodeIdentity("n2", "127.0.0.1:28302", 5.0)
     servers = tuple(Server(f"n{n}", f"127.0.0.1:2830{n}") for n in (1, 2, 3))
     assert found.members == Configuration(servers, needs_leader=True)
@@ -205,7 +81,7 @@ async def test_a_follower_is_read():
 
 @pytest.mark.parametrize(("metrics", "term"), [({}, 3), ({"metrics": NO_PROMETHEUS}, None)])
 async def test_the_leader_is_found_by_its_metrics_or_by_its_address(metrics, term):
-    found = await turn(active(**metrics))
+    found = await poll(active(**metrics))
     assert found.identity == NodeIdentity("n1", "127.0.0.1:28301", 5.0)
     assert (found.status.role, found.status.leader_id, found.status.term) == (Role.LEADER, "n1", term)
     assert ("telemetry stanza" in found.hints.get(METRICS, "")) is bool(metrics)
@@ -214,13 +90,13 @@ async def test_the_leader_is_found_by_its_metrics_or_by_its_address(metrics, ter
 async def test_a_standby_that_became_active_is_asked_for_its_main_loop_at_once():
     """Each turn asks for the Prometheus format. The second request is for the JSON with the main loop."""
     node = standby(metrics=redirect)
-    async with asking(node, VaultAdapter(), token="root") as turns:
-        await turns()
+    async with asking(node, VaultAdapter(), token="root") as polls:
+        await polls()
         assert node.paths().count(METRICS) == 2
-        await turns()
+        await polls()
         assert node.paths().count(METRICS) == 1
         node.answers = active().answers
-        await turns(2)
+        await polls(2)
         assert node.paths().count(METRICS) == 1 + 2
 
 
@@ -261,20 +137,20 @@ STANDBYS = {
 
 @pytest.mark.parametrize(("changed", "role", "leader_id"), STANDBYS.values(), ids=STANDBYS)
 async def test_a_standby_has_only_the_role_and_the_leader_that_raft_proves(changed, role, leader_id):
-    found = await turn(standby(**changed))
+    found = await poll(standby(**changed))
     assert (found.status.role, found.status.leader_id) == (role, leader_id)
     assert bool(found.status.leader_address) is bool(leader_id)
     assert found.members is not None
 
 
 async def test_a_server_without_a_vote_is_a_nonvoter():
-    members = (await turn(standby(configuration=returns(configuration(nonvoter="n3"))))).members
+    members = (await poll(standby(configuration=returns(configuration(nonvoter="n3"))))).members
     assert [each.suffrage for each in members.servers] == [Suffrage.VOTER, Suffrage.VOTER, Suffrage.NONVOTER]
 
 
 async def test_only_the_request_for_the_logs_is_forwarded():
     server = standby()
-    await turn(server)
+    await poll(server)
     forwarded = [NO_FORWARDING not in each for each in server.headers]
     requests = dict(zip(server.paths(), forwarded, strict=True))
     assert requests == {
@@ -293,7 +169,7 @@ def test_without_a_token_none_is_sent():
 async def test_a_candidate_is_detected_by_its_state_counters():
     adapter, lost = VaultAdapter(), standby(metrics=scrape(follower=1, candidate=1), configuration=NO_LEADER)
     nodes = (standby(), lost, lost, standby(metrics=scrape(follower=2, candidate=7)))
-    roles = [(await turn(each, adapter)).status.role for each in nodes]
+    roles = [(await poll(each, adapter)).status.role for each in nodes]
     assert roles == [Role.FOLLOWER, Role.CANDIDATE, Role.CANDIDATE, Role.FOLLOWER]
 
 
@@ -319,7 +195,7 @@ async def test_an_elected_node_is_the_leader_before_it_is_active():
 async def test_contradicting_answers_give_no_role():
     """The node became leader between two answers: only the metrics contain the new state."""
     adapter = VaultAdapter()
-    await turn(standby(metrics=scrape(follower=1, candidate=1)), adapter)
+    await poll(standby(metrics=scrape(follower=1, candidate=1)), adapter)
     elected = standby(configuration=NO_LEADER, metrics=scrape(follower=1, candidate=1, leader=1))
     assert await role_and_leader(elected, adapter) == (Role.UNKNOWN, "")
 
@@ -327,8 +203,8 @@ async def test_contradicting_answers_give_no_role():
 async def test_a_removed_node_is_a_follower_without_a_leader():
     """A removed node names its leader for one more second. It never becomes a candidate."""
     adapter = VaultAdapter()
-    await turn(standby(), adapter)
-    found = await turn(standby(configuration=returns(configuration(None, ("n1", "n3")))), adapter)
+    await poll(standby(), adapter)
+    found = await poll(standby(configuration=returns(configuration(None, ("n1", "n3")))), adapter)
     assert (found.identity, [each.id for each in found.members.servers]) == (None, ["n1", "n3"])
     status = found.status
     assert (status.role, status.leader_id, status.protocol_version) == (Role.FOLLOWER, "", None)
@@ -336,10 +212,10 @@ async def test_a_removed_node_is_a_follower_without_a_leader():
 
 async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
     adapter = VaultAdapter()
-    await turn(active(), adapter)
+    await poll(active(), adapter)
     alone = returns({"ha_enabled": True, "is_self": False, "raft_committed_index": 38})
     again = standby(leader=alone, configuration=STARTING, metrics=FORWARDED_METRICS)
-    (status,) = (await turn(again, adapter)).evidence
+    (status,) = (await poll(again, adapter)).evidence
     assert (status.role, status.leader_id, status.term, status.commit_index) == (Role.UNKNOWN, "", None, 38)
 
 
@@ -360,13 +236,13 @@ async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
 )
 async def test_a_sealed_node_and_an_invalid_health_answer_are_errors(answer, reason, words):
     server = standby(health=answer)
-    assert "s3cret" not in str(await failure(turn(server), reason, words))
+    assert "s3cret" not in str(await failure(poll(server), reason, words))
     assert set(server.paths()) - {SEAL_STATUS} == {HEALTH}
 
 
 async def test_without_a_token_a_standby_reports_only_its_indices():
     """The active node refuses the forwarded request (403), and the standby does not return metrics (400)."""
-    found = await turn(standby(configuration=forwards_to_leader(DENIED), metrics=FORWARDED_METRICS))
+    found = await poll(standby(configuration=forwards_to_leader(DENIED), metrics=FORWARDED_METRICS))
     _, status = found.evidence
     assert (status.role, status.leader_id, status.term) == (Role.UNKNOWN, None, None)
     assert (status.commit_index, status.applied_index) == (33, 33)
@@ -376,21 +252,21 @@ async def test_without_a_token_a_standby_reports_only_its_indices():
 
 async def test_without_permission_the_active_node_has_no_role():
     adapter = VaultAdapter()
-    status = (await turn(active(configuration=DENIED, metrics=DENIED), adapter)).status
+    status = (await poll(active(configuration=DENIED, metrics=DENIED), adapter)).status
     assert (status.role, status.leader_id) == (Role.UNKNOWN, None)
     assert set(adapter.hints) == {CONFIGURATION, METRICS}
-    assert (await turn(active(), adapter)).hints == {}
+    assert (await poll(active(), adapter)).hints == {}
 
 
-async def test_a_disabled_endpoint_gets_one_request_in_thirty_turns_also_after_a_change():
+async def test_a_disabled_endpoint_gets_one_request_in_thirty_polls_also_after_a_change():
     scrapes = []
 
     def refuse(request):
         scrapes.append("format" in request.query)
         return NO_PROMETHEUS(request)
 
-    async with asking(active(metrics=refuse), VaultAdapter(), token="root") as turns:
-        await turns(60)
+    async with asking(active(metrics=refuse), VaultAdapter(), token="root") as polls:
+        await polls(60)
     assert sum(scrapes) == 2
 
 
@@ -398,14 +274,11 @@ async def test_a_vault_standby_is_found_by_its_host_among_the_members_that_the_a
     body, hosts = configuration("n1"), ("10.0.0.1", "127.0.0.1", "10.0.0.3")
     for server, host in zip(body["data"]["config"]["servers"], hosts, strict=True):
         server["address"] = f"{host}:8201"
-    found = await turn(standby(configuration=forwards_to_leader(returns(body)), metrics=redirect))
+    found = await poll(standby(configuration=forwards_to_leader(returns(body)), metrics=redirect))
     assert found.identity == NodeIdentity("n2", "127.0.0.1:8201", 5.0)
     assert [each.id for each in found.members.servers] == ["n1", "n2", "n3"]
     assert (found.status.role, found.status.leader_id, found.status.term) == (Role.FOLLOWER, "n1", None)
     assert set(found.hints) == {METRICS}
-
-
-HA_LOST = health(474, ha_connection_healthy=False, last_request_forwarding_heartbeat_ms=10640)
 
 
 @pytest.mark.parametrize(
@@ -422,7 +295,7 @@ HA_LOST = health(474, ha_connection_healthy=False, last_request_forwarding_heart
 )
 async def test_without_members_a_standby_still_knows_whether_there_is_no_leader(changed, leader_id):
     """The answers of Vault 2.0.1 and OpenBao 2.7.2 to an expired token, with and without an active node."""
-    status = (await turn(standby(metrics=redirect, **changed), token="expired", within=HASTE)).status
+    status = (await poll(standby(metrics=redirect, **changed), token="expired", within=HASTE)).status
     assert (status.role, status.leader_id, status.leader_address) == (Role.UNKNOWN, leader_id, "")
 
 
@@ -434,26 +307,26 @@ async def test_without_members_a_standby_still_knows_whether_there_is_no_leader(
 async def test_an_invalid_token_differs_from_a_missing_permission(answer, refused):
     adapter, server = VaultAdapter(), standby(configuration=forwards_to_leader(DENIED), metrics=redirect)
     server.answers[VaultAdapter.whoami_path] = forwards_to_leader(answer)
-    async with asking(server, adapter, token="root") as turns:
-        await turns()
+    async with asking(server, adapter, token="root") as polls:
+        await polls()
         assert ("token is invalid" in adapter.refused_token) is refused
         server.answers[VaultAdapter.whoami_path] = redirect  # the leader is lost, so no node can tell
-        await turns(FULL_POLL_EVERY)
+        await polls(FULL_POLL_EVERY)
         assert ("token is invalid" in adapter.refused_token) is refused
-    await turn(standby(), adapter)
+    await poll(standby(), adapter)
     assert adapter.refused_token == ""
 
 
 async def test_without_a_token_none_is_refused():
     adapter, server = VaultAdapter(), standby(configuration=DENIED, metrics=DENIED)
-    await turn(server, adapter, token=None)
+    await poll(server, adapter, token=None)
     assert adapter.refused_token == ""
     assert VaultAdapter.whoami_path not in server.paths()
 
 
 async def test_with_metrics_alone_role_and_id_are_known():
     adapter, refused = VaultAdapter(), forwards_to_leader(DENIED)
-    _, identity, status = (await turn(standby(configuration=refused), adapter)).evidence
+    _, identity, status = (await poll(standby(configuration=refused), adapter)).evidence
     assert identity == NodeIdentity("n2", "", 5.0)
     assert (status.role, status.leader_id, status.term) == (Role.FOLLOWER, None, 3)
     candidate = standby(configuration=refused, metrics=scrape(follower=1, candidate=1))
@@ -462,14 +335,14 @@ async def test_with_metrics_alone_role_and_id_are_known():
 
 async def test_a_restart_resets_the_state_counters():
     adapter = VaultAdapter()
-    await turn(standby(metrics=scrape(follower=1)), adapter)
-    await turn(standby(configuration=NO_LEADER, metrics=scrape(follower=1, candidate=4)), adapter)
-    await failure(turn(standby(health=health(503, sealed=True)), adapter), "sealed")
+    await poll(standby(metrics=scrape(follower=1)), adapter)
+    await poll(standby(configuration=NO_LEADER, metrics=scrape(follower=1, candidate=4)), adapter)
+    await failure(poll(standby(health=health(503, sealed=True)), adapter), "sealed")
     restarted = standby(configuration=NO_LEADER, metrics=scrape(follower=2, candidate=4))
     assert await role_and_leader(restarted, adapter) == (Role.UNKNOWN, "")
 
 
-async def test_an_endpoint_that_hangs_does_not_take_the_whole_turn():
+async def test_an_endpoint_that_hangs_does_not_take_the_whole_poll():
     found = await ask(VaultAdapter(), Direct({path: GOOD[path] for path in (HEALTH, LEADER)}, HASTE))
     _, status = found.evidence
     assert (status.role, status.commit_index, found.hints) == (Role.UNKNOWN, 33, {})
@@ -482,12 +355,12 @@ NO_INDEX = leader(is_self=True, index=0)
 async def test_another_storage_type_is_an_error():
     nowhere = returns({"errors": []}, 404)
     elsewhere = active(leader=NO_INDEX, seal=storage("consul"), configuration=nowhere, metrics=nowhere)
-    await failure(turn(elsewhere), "not_found", "storage_type")
+    await failure(poll(elsewhere), "not_found", "storage_type")
 
 
 async def test_a_cluster_that_uses_raft_only_for_ha_is_read():
     """sys/leader has no indices then, and the storage_type is that of the data."""
-    found = await turn(active(leader=NO_INDEX, seal=storage("postgresql")))
+    found = await poll(active(leader=NO_INDEX, seal=storage("postgresql")))
     assert (len(found.members.servers), found.status.role, found.status.commit_index) == (
         3,
         Role.LEADER,
@@ -498,14 +371,14 @@ async def test_a_cluster_that_uses_raft_only_for_ha_is_read():
 async def test_the_storage_type_is_requested_once():
     adapter, server = VaultAdapter(), active(leader=NO_INDEX, seal=storage("raft"), configuration=DENIED)
     for is_first in (True, False):
-        assert (await turn(server, adapter)).status.commit_index is None
+        assert (await poll(server, adapter)).status.commit_index is None
         assert (SEAL_STATUS in server.paths()) is is_first
 
 
 async def test_a_dr_secondary_explains_why_it_has_no_members():
     disabled = returns({"errors": ["path disabled in replication DR secondary mode"]}, 400)
     secondary = health(472, standby=False, replication_dr_mode="secondary")
-    found = await turn(active(health=secondary, configuration=disabled, metrics=disabled))
+    found = await poll(active(health=secondary, configuration=disabled, metrics=disabled))
     assert "a DR secondary does not report its members" in found.hints[CONFIGURATION]
 
 
@@ -533,7 +406,7 @@ def test_any_json_inside_a_valid_answer_is_evidence_or_a_node_error(answers, own
     ids=["two leaders, one twice", "257 servers", "a long id", "no data", "half a server", "a list"],
 )
 async def test_an_invalid_configuration_is_a_hint(body):
-    found = await turn(standby(configuration=returns(body)))
+    found = await poll(standby(configuration=returns(body)))
     assert found.members is None
     assert "\n" not in found.hints[CONFIGURATION]
 
@@ -541,11 +414,11 @@ async def test_an_invalid_configuration_is_a_hint(body):
 @pytest.mark.parametrize("status", [200, 400, 403, 404, 500])
 async def test_a_token_in_an_answer_is_in_no_hint(status):
     answer = returns({"s3cret": "s3cret", "errors": ["s3cret"]}, status)
-    found = await turn(standby(configuration=answer, metrics=answer))
+    found = await poll(standby(configuration=answer, metrics=answer))
     assert not any("s3cret" in each for each in found.hints.values())
 
 
-async def test_a_cancelled_turn_leaves_only_the_request_for_the_interval():
+async def test_a_cancelled_poll_leaves_only_the_request_for_the_interval():
     with pytest.raises(TimeoutError):
         async with asyncio.timeout(HASTE):
             await VaultAdapter().ask(Direct({path: GOOD[path] for path in (HEALTH, CONFIGURATION)}))
@@ -629,9 +502,9 @@ def test_only_valid_numbers_of_one_node_are_read(body, expected):
     ],
     ids=json.dumps,
 )
-def test_the_state_entered_last(turns, last):
+def test_the_state_entered_last(polls, last):
     entries = StateEntries()
-    found = [entries.last({Role(state): count for state, count in turn.items()}) for turn in turns]
+    found = [entries.last({Role(state): count for state, count in poll.items()}) for poll in polls]
     assert found[-1] is last
 
 
@@ -647,7 +520,7 @@ def test_a_state_from_another_source_resolves_ambiguous_counts():
 
 
 async def test_the_active_node_knows_the_logs_of_all_members():
-    found = await turn(standby(autopilot=returns(autopilot(n3="1m0.5s"))))
+    found = await poll(standby(autopilot=returns(autopilot(n3="1m0.5s"))))
     logs = {each.peer: each for each in found.of(MemberLog)}
     assert {peer: log.last_log_index for peer, log in logs.items()} == {"n1": 33, "n2": 33, "n3": 33}
     assert logs["n2"].age >= 4.25
@@ -658,7 +531,7 @@ async def test_a_member_without_a_report_to_a_new_leader_is_not_behind_yet():
     body = autopilot(n2="4.1s", n3="14.1s")
     for each in ("n2", "n3"):
         body["data"]["servers"][each]["last_index"] = 0
-    assert [each.peer for each in (await turn(standby(autopilot=returns(body)))).of(MemberLog)] == [
+    assert [each.peer for each in (await poll(standby(autopilot=returns(body)))).of(MemberLog)] == [
         "n1",
         "n3",
     ]
@@ -675,7 +548,7 @@ async def test_a_member_without_a_report_to_a_new_leader_is_not_behind_yet():
     ],
 )
 async def test_without_an_active_leader_the_logs_are_unknown(node):
-    found = await turn(node)
+    found = await poll(node)
     assert (found.of(MemberLog), found.hints) == ([], {})
 
 
@@ -698,7 +571,7 @@ def terms(**by_id):
     ],
 )
 async def test_an_active_node_that_has_lost_its_leadership_is_noticed(node, still_active):
-    found = await turn(node)
+    found = await poll(node)
     assert found.status.still_active is still_active
     if still_active:
         assert found.status.role is not Role.LEADER
@@ -709,15 +582,15 @@ async def test_an_active_node_that_has_lost_its_leadership_is_noticed(node, stil
 async def test_a_leader_can_be_deposed_before_any_member_has_reported_to_it():
     adapter = VaultAdapter()
     nodes = [active(autopilot=terms(n1=term, n2=0, n3=0)) for term in (4, 5)]
-    found = [(await turn(node, adapter)).status.still_active for node in (*nodes, standby(), nodes[1])]
+    found = [(await poll(node, adapter)).status.still_active for node in (*nodes, standby(), nodes[1])]
     assert found == [False, True, False, False]
 
 
 async def test_a_former_leader_stays_deposed_between_two_requests_for_the_logs_until_it_is_a_standby():
     adapter = VaultAdapter()
-    await turn(active(autopilot=terms(n1=5, n2=4, n3=4)), adapter)
-    assert (await turn(active(autopilot=STARTING), adapter)).status.still_active
-    assert not (await turn(standby(), adapter)).status.still_active
+    await poll(active(autopilot=terms(n1=5, n2=4, n3=4)), adapter)
+    assert (await poll(active(autopilot=STARTING), adapter)).status.still_active
+    assert not (await poll(standby(), adapter)).status.still_active
     assert await role_and_leader(active(autopilot=STARTING), adapter) == (Role.LEADER, "n1")
 
 
@@ -725,7 +598,7 @@ async def test_the_server_reports_its_cluster_and_the_servers_that_should_vote()
     body = autopilot()
     for each, kind in (("n1", "voter"), ("n2", "voter"), ("n3", "read-replica")):
         body["data"]["servers"][each]["node_type"] = kind
-    assert (await turn(standby(autopilot=returns(body)))).of(ServerOpinion) == [
+    assert (await poll(standby(autopilot=returns(body)))).of(ServerOpinion) == [
         ServerOpinion(
             "6ba10f71-7df4-2d8f-3b5f-f3f9d4b8c0a1",
             "127.0.0.1:28302",
@@ -742,7 +615,7 @@ async def test_a_member_at_a_loopback_address_is_not_the_server_of_every_host(mo
     body = configuration()
     for server in body["data"]["config"]["servers"][1:]:
         server["address"] = f"10.0.0.{server['node_id'][1:]}:8201"
-    assert (await turn(standby(configuration=returns(body), metrics=redirect))).identity.id == "n2"
+    assert (await poll(standby(configuration=returns(body), metrics=redirect))).identity.id == "n2"
 
 
 REDACTED = returns({"is_self": False, "leader_cluster_address": "", "raft_committed_index": 38})
@@ -750,7 +623,7 @@ REDACTED = returns({"is_self": False, "leader_cluster_address": "", "raft_commit
 
 async def test_a_redacted_address_is_no_missing_leader():
     node = standby(metrics=redirect, configuration=DENIED, leader=REDACTED)
-    assert (await turn(node, token="expired")).status.leader_id is None
+    assert (await poll(node, token="expired")).status.leader_id is None
 
 
 @pytest.mark.parametrize(("connected", "leader_id"), [(None, ""), (True, None)])
@@ -758,9 +631,9 @@ async def test_an_address_that_is_gone_is_a_missing_leader_unless_the_active_nod
     connected, leader_id
 ):
     adapter = VaultAdapter()
-    await turn(standby(), adapter)
+    await poll(standby(), adapter)
     node = standby(configuration=DENIED, leader=REDACTED, health=health(ha_connection_healthy=connected))
-    assert (await turn(node, adapter)).status.leader_id == leader_id
+    assert (await poll(node, adapter)).status.leader_id == leader_id
 
 
 AUDIT_FAILED = returns({"errors": ["internal error"]}, 500)
@@ -780,7 +653,7 @@ AUDIT_FAILED = returns({"errors": ["internal error"]}, 500)
     ],
 )
 async def test_only_the_active_node_shows_whether_it_serves_requests(node, options, served):
-    assert [each.served for each in (await turn(node, **options)).of(RequestServed)] == served
+    assert [each.served for each in (await poll(node, **options)).of(RequestServed)] == served
 
 
 @pytest.mark.parametrize("then", ["steps down", "is refused", "is deposed"])
@@ -788,11 +661,11 @@ async def test_only_a_working_active_node_has_the_opinion_of_its_autopilot(then)
     adapter, body = VaultAdapter(), autopilot()
     for each, log in body["data"]["servers"].items():
         log |= {"healthy": each != "n3", "last_term": 4}
-    (opinion,) = (await turn(active(autopilot=returns(body)), adapter)).of(ServerOpinion)
+    (opinion,) = (await poll(active(autopilot=returns(body)), adapter)).of(ServerOpinion)
     assert dict(opinion.autopilot) == {"n1": True, "n2": True, "n3": False}
     body["data"]["servers"]["n1"]["last_term"] = 5
     nodes = {"steps down": standby(autopilot=returns(body)), "is refused": active(autopilot=DENIED)}
-    (opinion,) = (await turn(nodes.get(then, active(autopilot=returns(body))), adapter)).of(ServerOpinion)
+    (opinion,) = (await poll(nodes.get(then, active(autopilot=returns(body))), adapter)).of(ServerOpinion)
     assert opinion.autopilot == ()
 
 
@@ -800,7 +673,7 @@ async def test_only_a_working_active_node_has_the_opinion_of_its_autopilot(then)
     ("text", "version"), [("1.20.1+ent", "1.20.1+ent"), ("1\n\x1b[2J", ""), ("1" * 99, "")]
 )
 async def test_only_a_text_that_looks_like_a_version_is_one(text, version):
-    assert (await turn(standby(health=health(version=text)))).of(ServerOpinion)[0].version == version
+    assert (await poll(standby(health=health(version=text)))).of(ServerOpinion)[0].version == version
 
 
 def test_the_term_of_an_earlier_leader_is_omitted():
@@ -810,17 +683,17 @@ def test_the_term_of_an_earlier_leader_is_omitted():
 
 
 async def test_the_active_node_has_the_term_of_its_autopilot_without_telemetry():
-    assert (await turn(active(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term == 9
-    assert (await turn(active(autopilot=terms(n1=9, n2=9)))).status.term == 9, "the gauge is older"
-    assert (await turn(standby(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term is None
+    assert (await poll(active(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term == 9
+    assert (await poll(active(autopilot=terms(n1=9, n2=9)))).status.term == 9, "the gauge is older"
+    assert (await poll(standby(autopilot=terms(n1=9, n2=9), metrics=NO_PROMETHEUS))).status.term is None
 
 
 async def test_the_product_of_a_sealed_server_is_known_so_that_its_steps_name_its_program():
     adapter = VaultAdapter()
-    await failure(turn(standby(health=health(503, sealed=True)), adapter), "sealed", "sealed")
+    await failure(poll(standby(health=health(503, sealed=True)), adapter), "sealed", "sealed")
     assert adapter.product.name == "openbao"
 
 
 @pytest.mark.parametrize(("node", "is_standby"), [(standby, True), (active, False)])
 async def test_the_status_says_whether_the_server_is_a_standby(node, is_standby):
-    assert (await turn(node())).status.standby is is_standby
+    assert (await poll(node())).status.standby is is_standby

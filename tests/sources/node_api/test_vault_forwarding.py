@@ -15,7 +15,7 @@ from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.sources.node_api.vault_forwarding import ForwardedRead
 from tests.cluster.story import FIVE, N2, Story, examples, report, row
 from tests.sources.node_api.fake import Direct, Node, ask, asking, returns, served
-from tests.sources.node_api.test_vault import (
+from tests.sources.node_api.vault_answers import (
     AUTOPILOT,
     CONFIGURATION,
     DENIED,
@@ -52,15 +52,15 @@ async def leaders(monkeypatch, indexes, reports, named=None, **answers):
     """
     adapter, node, letters = VaultAdapter(), standby(metrics=redirect, **answers), ""
     loop, opinion = asyncio.get_running_loop(), None
-    async with asking(node, adapter, token="root") as turns:
+    async with asking(node, adapter, token="root") as polls:
         for now, (index, reporting) in enumerate(zip(indexes, reports, strict=True), int(loop.time()) + 1):
             monkeypatch.setattr(loop, "time", lambda now=now: now)
             node.answers[LEADER] = leader(index=index, **named or {})
             adapter.situation = Situation(servers=(ACTIVE, OTHER), reporting_leader=reporting)
-            turn = await turns()
-            (opinion,) = turn.of(ServerOpinion) or [opinion]
-            assert opinion.cannot_forward is bool(turn.status.leader_id)
-            letters += "F" if opinion.requests_fail else {"n1": "L", "": "-"}[turn.status.leader_id]
+            poll = await polls()
+            (opinion,) = poll.of(ServerOpinion) or [opinion]
+            assert opinion.cannot_forward is bool(poll.status.leader_id)
+            letters += "F" if opinion.requests_fail else {"n1": "L", "": "-"}[poll.status.leader_id]
             await background()
     return letters
 
@@ -155,10 +155,10 @@ async def test_a_healthy_standby_rarely_sends_an_audited_request(reporting, requ
     adapter.situation = Situation(
         is_well=True, sees_logs=True, sees_main_loop=True, reporting_leader=reporting
     )
-    async with asking(node, adapter, token="root") as turns:
-        await turns(10)
+    async with asking(node, adapter, token="root") as polls:
+        await polls(10)
         node.paths()
-        await turns(60)
+        await polls(60)
     assert node.paths().count(CONFIGURATION) == requests
 
 
@@ -175,11 +175,11 @@ async def seconds_without_forwarding(monkeypatch, breaks, *, reporting=LEADS, **
     )
     loop, opinion = asyncio.get_running_loop(), None
     began = int(loop.time()) + 62
-    async with asking(node, adapter, token="root") as turns:
+    async with asking(node, adapter, token="root") as polls:
         for second in range(-61, 60):
             monkeypatch.setattr(loop, "time", lambda second=second: began + second)
             node.answers |= breaks.get(second, {})
-            (opinion,) = (await turns()).of(ServerOpinion) or [opinion]
+            (opinion,) = (await polls()).of(ServerOpinion) or [opinion]
             found += [second] if opinion.cannot_forward else []
             await background()
     return found
@@ -223,13 +223,13 @@ async def test_a_failure_ends_with_its_active_node():
     other = leader(leader_cluster_address=f"https://{OTHER.address}")
     adapter, node = VaultAdapter(), standby(autopilot=STARTING, configuration=DENIED, metrics=DENIED)
     adapter.situation = Situation(sees_logs=True)
-    async with asking(node, adapter, token="root") as turns:
-        await turns()
+    async with asking(node, adapter, token="root") as polls:
+        await polls()
         await background()
-        assert (await turns()).status.leader_id == ""
+        assert (await polls()).status.leader_id == ""
         await background()
         node.answers |= {LEADER: other, AUTOPILOT: returns(autopilot())}
-        assert (await turns()).status.leader_id is None
+        assert (await polls()).status.leader_id is None
 
 
 @examples(
@@ -275,10 +275,10 @@ async def test_with_redacted_addresses_the_redirect_itself_names_its_target(
     },
 )
 async def test_a_hint_says_why_the_forwarding_is_unknown(answers, words):
-    async with asking(standby(**answers), VaultAdapter(), token="root") as turns:
-        await turns()
+    async with asking(standby(**answers), VaultAdapter(), token="root") as polls:
+        await polls()
         await background()
-        hint = (await turns()).hints.get(FORWARDING, "")
+        hint = (await polls()).hints.get(FORWARDING, "")
     assert words in hint
     assert isinstance(hint, OptionalHint) is bool(words)
 

@@ -10,14 +10,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api import vault_token
-from raft_exporter.sources.node_api.vault_token import TokenKeeper
-
-GRANTED = HttpAnswer(200, "application/json", b'{"auth": {"client_token": "t", "lease_duration": 172800}}')
-
-
-def keeper_with(login, api, token=None):
-    api.without = lambda _: api
-    return TokenKeeper(login, AsyncMock(return_value=api), lambda: token)
+from tests.sources.node_api.vault_login import GRANTED, keeper_with
 
 
 @pytest.mark.parametrize(

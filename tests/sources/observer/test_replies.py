@@ -13,7 +13,7 @@ from raft_exporter.demo.ports import free_ports
 from raft_exporter.health.alerts.effect import Effect
 from tests.cluster.story import N1, N2, Story, examples, probe, refused, status
 from tests.sources.fakes import rejected
-from tests.sources.observer.test_source import DROPPED, HELLO, hang_up, lines, listening
+from tests.sources.observer.listening import DROPPED, HELLO, hang_up, lines, listening
 from tests.waiting import until
 
 ASKS = HELLO | {"views": True, "groups": 1}

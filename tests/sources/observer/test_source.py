@@ -1,12 +1,9 @@
 """The observer source on real sockets."""
 
 import asyncio
-import json
 import os
 import socket
 import stat
-from contextlib import asynccontextmanager
-from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -23,61 +20,19 @@ from raft_exporter.cluster.evidence import (
     TelemetryHeard,
 )
 from raft_exporter.cluster.histogram import BOUNDS
-from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.config import Config, ObserverConfig
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sources.observer import source as observer
-from raft_exporter.sources.observer.source import SOURCE, ObserverSource
+from raft_exporter.sources.observer.source import SOURCE
 from tests.cluster.story import examples
 from tests.sources.fakes import rejected
+from tests.sources.observer.listening import DROPPED, HELLO, Sidecar, hang_up, lines, listening
 from tests.waiting import until
 
-HELLO = {
-    "type": "hello",
-    "stream_version": 1,
-    "node_id": "n1",
-    "address": "a:1",
-    "heartbeat_timeout_ms": 1000,
-}
 LEADER = {"type": "observation", "age_ms": 0, "kind": "leader", "leader_id": "n2", "leader_address": "b:1"}
-DROPPED = {"type": "dropped", "age_ms": 0, "count": 3}
 STATS = {"type": "stats", "age_ms": 0, "stats": {"state": "Leader", "term": "3"}}
-
-
-class Sidecar:
-    """A source with its evidence and its counts."""
-
-    def __init__(self):
-        self.taken = []
-        self.now = 0.0
-        self.inputs = InputCounters()
-        self.source = ObserverSource(self.taken.append, self.inputs, lambda: self.now)
-
-    @property
-    def up(self):
-        return self.inputs.up[SOURCE]
-
-    @property
-    def statuses(self):
-        return [each for each in self.taken if isinstance(each, NodeStatus)]
-
-
-@asynccontextmanager
-async def listening(*addresses):
-    """Listen on addresses or paths, or on the default socket."""
-    where = tuple(f"unix:{each}" if isinstance(each, Path) else each for each in addresses)
-    sidecar = Sidecar()
-    try:
-        await sidecar.source.start(Config(observer=ObserverConfig(listen=where or None)))
-        yield sidecar
-    finally:
-        await sidecar.source.close()
-
-
-def lines(*messages):
-    return b"".join(json.dumps(message).encode() + b"\n" for message in messages)
 
 
 async def connected(path, *messages):
@@ -85,11 +40,6 @@ async def connected(path, *messages):
     writer.write(lines(*messages))
     await writer.drain()
     return writer
-
-
-async def hang_up(writer):
-    writer.close()
-    await writer.wait_closed()
 
 
 async def test_the_end_of_the_connection_is_evidence(tmp_path):

@@ -27,7 +27,7 @@ from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService
 from tests.serving import serving
 from tests.sources.fakes import always, http
-from tests.sources.sidecars.test_trust import proved, to_question
+from tests.sources.sidecars.signed_answers import proved, to_question
 from tests.waiting import until
 
 OVERRIDE = Override(1e9, "n2", "offline", 2e9, "eve", "disk swap", "n2")

@@ -1,7 +1,6 @@
 """Authentication of the other sidecars with a secret and with TLS."""
 
 import json
-import re
 
 import pytest
 
@@ -14,9 +13,9 @@ from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID
 from tests.serving import serving
 from tests.sources.fake_tls import OTHER_CA, Front, certificate, client_config, server_context
-from tests.sources.fakes import Script, always, http, once
+from tests.sources.fakes import always, http, once
 from tests.sources.node_api.fake import Node, returns, served
-from tests.sources.sidecars.test_fetcher import (
+from tests.sources.sidecars.fetching import (
     GOOD,
     OVERRIDE,
     TOKEN,
@@ -26,6 +25,7 @@ from tests.sources.sidecars.test_fetcher import (
     fetch_from,
     fetching,
 )
+from tests.sources.sidecars.signed_answers import proved, to_question
 from tests.waiting import until
 
 SECRET, ANOTHER = "a-secret-of-the-cluster", "another-secret-of-it"
@@ -37,19 +37,6 @@ def trust(tmp_path, *secrets):
     file = tmp_path / "secret"
     file.write_text("\n".join(secrets))
     return ReportTrust.of(ReportsConfig(token_file=str(file)), ReportTrust())
-
-
-def to_question(*answers):
-    """Answer in turn with functions of the request's Authorization header."""
-
-    def to_request(answer):
-        return lambda request: answer(re.search("\r\nAuthorization: (.*)\r\n", request.decode())[1])
-
-    return Script(*map(to_request, answers))
-
-
-def proved(body, proof):
-    return http(body, extra=f"{HEADER}: {proof}\r\nDate: Tue, 14 Nov 2023 22:13:20 GMT\r\n")
 
 
 def sidecar_of(peer, *secrets):

@@ -27,25 +27,10 @@ from raft_exporter.sources.telemetry.heartbeats import Telemetry
 from raft_exporter.sources.telemetry.prometheus_counters import Counters
 from raft_exporter.sources.telemetry.prometheus_parser import parse
 from tests.sources.telemetry.captured import text
+from tests.sources.telemetry.expositions import ALIVE, LEADER, beats, body
 from tests.sources.telemetry.listener import Listener
 
-LEADER = text("openbao-2.7.2-prometheus-leader")
 FOLLOWER = text("openbao-2.7.2-prometheus-follower")
-
-
-def body(*lines):
-    return "".join(f"{line}\n" for line in lines).encode()
-
-
-def beats(peer, count, total=0.0, *, prefix="vault_"):
-    """Return a leader's metrics of one peer, with its id in a label. ``total`` is in milliseconds."""
-    name = f"{prefix}raft_replication_heartbeat"
-    return (
-        f"# TYPE {name} summary",
-        f'{name}{{peer_id="{peer}",quantile="0.5"}} 0.3',
-        f'{name}_sum{{peer_id="{peer}"}} {total}',
-        f'{name}_count{{peer_id="{peer}"}} {count}',
-    )
 
 
 def legacy(peer, count, total=0.0, *, prefix="vault_"):
@@ -61,9 +46,6 @@ def legacy(peer, count, total=0.0, *, prefix="vault_"):
 
 def states(**entered):
     return tuple(f"vault_raft_state_{state} {count}" for state, count in entered.items())
-
-
-ALIVE = ("vault_raft_thread_main_saturation_count 39",)
 
 
 class Scrapes(Listener):

@@ -1,0 +1,14 @@
+"""The source files of the package."""
+
+from __future__ import annotations
+
+from functools import cache
+from pathlib import Path
+
+ROOT = Path(__file__).parents[1]
+PACKAGE = ROOT / "raft_exporter"
+
+
+@cache
+def modules() -> list[Path]:
+    return sorted(PACKAGE.rglob("*.py"))
