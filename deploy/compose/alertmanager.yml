@@ -76,7 +76,7 @@ inhibit_rules:
     target_matchers: [alertname =~ "RaftSourceDown"]
     equal: [cluster, namespace, external_cluster, peer]
   - source_matchers: [alertname = RaftLeaderUnresponsive]
-    target_matchers: [alertname =~ "RaftSourceDown|RaftCertificateExpiring"]
+    target_matchers: [alertname =~ "RaftSourceDown|RaftCertificateExpiring|RaftReplicationStalled|RaftFollowerLagging"]
     equal: [cluster, namespace, external_cluster, peer]
   - source_matchers: [alertname = RaftTwoClusters]
     target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftVotersMissing"]

@@ -99,6 +99,13 @@ def test_an_unresponsive_leader_is_one_notification():
     assert "RaftLeaderUnresponsive" in inhibited_by("RaftNoLeader")
 
 
+@pytest.mark.parametrize("ticket", ["RaftReplicationStalled", "RaftFollowerLagging"])
+def test_a_leader_whose_hung_disk_lacks_the_last_entry_opens_no_ticket_beside_its_page(ticket):
+    page = labels_of("RaftLeaderUnresponsive")
+    assert inhibits(page, labels_of(ticket))
+    assert not inhibits(page, labels_of(ticket, peer="n2"))
+
+
 def test_a_stalled_leader_hides_the_ticket_about_its_own_api_only():
     assert "RaftSourceDown" in inhibited_by("RaftLeaderStalled")
     assert not inhibits(labels_of("RaftLeaderStalled"), labels_of("RaftSourceDown", peer="n2"))

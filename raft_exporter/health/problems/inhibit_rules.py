@@ -112,6 +112,8 @@ INHIBIT_RULES: Final = (
     # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
     InhibitRule("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
+    # A leader whose disk hangs can have sent an entry that it has not stored. Its log is then behind.
+    InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, _BEHIND),
     # With two clusters, an operator who follows the advice of the inhibited alerts can destroy the only copy
     # of some writes.
     InhibitRule("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
