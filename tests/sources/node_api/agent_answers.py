@@ -24,7 +24,7 @@ def forwards(answer):
 
 
 class AgentNode(Node):
-    """It does not record the reads that test forwarding. They arrive between the turns."""
+    """It does not record the reads that test forwarding. They arrive between the polls."""
 
     async def answer(self, request):
         if request.path in {LEADER, CONFIGURATION} and "stale" not in request.query:

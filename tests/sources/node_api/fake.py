@@ -1,4 +1,4 @@
-"""A fake HTTP API of a node, and the turns of an adapter that asks it."""
+"""A fake HTTP API of a node, and the polls of an adapter that asks it."""
 
 import asyncio
 import json
@@ -146,7 +146,7 @@ class Direct(Api):
 
 
 class Poll:
-    """The evidence and the hints of one turn. ``identity`` and ``members`` are None if they are missing."""
+    """The evidence and the hints of one poll. ``identity`` and ``members`` are None if they are missing."""
 
     def __init__(self, evidence, hints):
         self.evidence = list(evidence)
@@ -166,7 +166,7 @@ async def ask(adapter, api):
 
 @asynccontextmanager
 async def asking(node, adapter, *, token=None, within=PATIENCE, path=""):
-    """Serve a node. Yield a function that runs a number of turns of the adapter, and returns the last one."""
+    """Serve a node. Yield a function that runs a number of polls of the adapter, and returns the last one."""
     headers = adapter.headers(None if token is None else Secret(token))
     async with served(node) as url, client(url + path, headers, within) as api:
 
@@ -177,7 +177,7 @@ async def asking(node, adapter, *, token=None, within=PATIENCE, path=""):
 
 
 async def ask_once(node, adapter, **options):
-    """Serve a node for one turn."""
+    """Serve a node for one poll."""
     async with asking(node, adapter, **options) as polls:
         return await polls()
 

@@ -10,7 +10,7 @@ from tests.sources.node_api.fake import PATIENCE, served, stop_patient_requests
 
 
 class Source(NodeSource):
-    """The API source of a node. The test starts each turn."""
+    """The API source of a node. The test starts each poll."""
 
     def __init__(self, url, session, **config):
         self.inputs = InputCounters()

@@ -18,7 +18,7 @@ FAILS, REFUSED = HttpAnswer(500, "text/plain", b"rpc error"), HttpAnswer(403, "t
 
 
 async def results(api, leaders):
-    """Run one turn per second, each with a leader. Return a letter for each: F if reads fail."""
+    """Run one poll per second, each with a leader. Return a letter for each: F if reads fail."""
     forwarding, letters = AgentForwarding("/read"), ""
     for now, leader in enumerate(leaders, 100):
         letters += "F" if forwarding.fails(api, leader.strip(), now) else "-"

@@ -204,7 +204,7 @@ async def test_a_refusal_ends_when_the_server_finds_a_leader(system):
 
 
 async def test_a_refusal_ends_when_the_server_names_another_leader(system):
-    """It can leave a cluster with other tokens, and join this one, between two turns."""
+    """It can leave a cluster with other tokens, and join this one, between two polls."""
     adapter, node, recorded = system.adapter(), system.node(), system.node().answers
     async with asking(node, adapter) as polls:
         node.answers |= NO_TOKEN | {LEADER: returns("192.0.2.9:8300")}
@@ -214,7 +214,7 @@ async def test_a_refusal_ends_when_the_server_names_another_leader(system):
 
 
 async def test_a_refusal_ends_after_a_poll_that_failed(system):
-    """The server may have restarted, and have found its leader between two requests of one turn."""
+    """The server may have restarted, and have found its leader between two requests of one poll."""
     node = system.node({SELF: returns({}, 500)})
     async with asking(node, system.adapter()) as polls:
         await failure(polls(), "status")
@@ -557,7 +557,7 @@ async def test_a_server_that_cannot_check_tokens_keeps_its_id_and_reports_no_lea
     assert (poll.identity, poll.members, poll.status.leader_id) == (known.identity, None, "")
     assert adapter.refused_token == ""
     if answer is hangs:
-        assert node.paths() == [SELF, LEADER], "a second timeout would use up the turn"
+        assert node.paths() == [SELF, LEADER], "a second timeout would use up the poll"
     else:
         assert "no leader" in poll.hints[SELF]
 

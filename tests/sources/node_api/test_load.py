@@ -51,7 +51,7 @@ def adapter_in(situation):
 
 
 async def audited(node, polls, count):
-    """Return the requests of so many turns that the server writes to its audit log."""
+    """Return the requests of so many polls that the server writes to its audit log."""
     node.paths()
     await polls(count)
     found = Counter(node.paths())
@@ -213,10 +213,10 @@ def test_the_situation_changes_with_the_state_of_a_member():
     state = cluster._tables["n2"]
     before = Situation.of(state, cluster._turns)
     assert (before.is_well, before.sees_logs, before.sees_main_loop) == (True, True, False)
-    cluster.poll()
+    cluster.turn()
     assert replace(Situation.of(state, cluster._turns), reporting_leader=before.reporting_leader) == before
     cluster._down = True
-    cluster.poll()
+    cluster.turn()
     after = Situation.of(state, cluster._turns)
     assert (after.summary == before.summary, after.is_well) == (False, False)
 

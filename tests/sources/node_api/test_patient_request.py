@@ -15,7 +15,7 @@ OK = HttpAnswer(200, "application/json", b"{}")
 
 
 async def poll(request, server, now, answer=None):
-    """Run one turn. The server answers its latest request, or none."""
+    """Run one poll. The server answers its latest request, or none."""
     asking = asyncio.create_task(request.get(server, now))
     await asyncio.sleep(0)
     while not server.requests or server.requests[-1].done():
@@ -58,7 +58,7 @@ async def test_a_server_that_hangs_gets_one_request():
 
 
 async def test_a_slow_server_does_not_seem_to_hang():
-    """It needs longer than a turn for each answer."""
+    """It needs longer than a poll for each answer."""
     request, server = PatientRequest("/"), Direct({})
     for now in range(10, 30, 2):
         first = await poll(request, server, now)
@@ -77,7 +77,7 @@ async def test_an_answer_that_is_too_late_for_its_poll_is_kept_for_the_next():
     assert request.late(11.5) is None
     server.requests[-1].set_result(OK)
     await poll(request, server, 12, OK)
-    assert request.late(12.5) is None, "this turn has a newer one"
+    assert request.late(12.5) is None, "this poll has a newer one"
 
 
 async def test_errors_in_a_row_add_up():

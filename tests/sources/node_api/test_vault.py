@@ -88,7 +88,7 @@ async def test_the_leader_is_found_by_its_metrics_or_by_its_address(metrics, ter
 
 
 async def test_a_standby_that_became_active_is_asked_for_its_main_loop_at_once():
-    """Each turn asks for the Prometheus format. The second request is for the JSON with the main loop."""
+    """Each poll asks for the Prometheus format. The second request is for the JSON with the main loop."""
     node = standby(metrics=redirect)
     async with asking(node, VaultAdapter(), token="root") as polls:
         await polls()
@@ -480,7 +480,7 @@ def test_only_valid_numbers_of_one_node_are_read(body, expected):
 
 
 @pytest.mark.parametrize(
-    ("turns", "last"),
+    ("polls", "last"),
     [
         ([{}], None),
         ([{"follower": 1}], Role.FOLLOWER),

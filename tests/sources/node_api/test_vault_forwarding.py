@@ -39,14 +39,14 @@ IDLE, WRITES, NO_REPORTS = [33] * 8, range(33, 41), [None] * 8
 
 
 async def background():
-    """Wait for the requests that outlast a turn."""
+    """Wait for the requests that outlast a poll."""
     await asyncio.gather(
         *(each for each in asyncio.all_tasks() if each.get_name() == PATIENT), return_exceptions=True
     )
 
 
 async def leaders(monkeypatch, indexes, reports, named=None, **answers):
-    """Run one turn per second. Return a letter for each: L with the leader n1, and - without a leader.
+    """Run one poll per second. Return a letter for each: L with the leader n1, and - without a leader.
 
     With a leader that requests do not reach, it is F. ``named`` changes the answer of ``sys/leader``.
     """
