@@ -16,7 +16,7 @@ RUN if command -v apt-get; then \
       apt-get update && apt-get install --yes --no-install-recommends binutils && rm -r /var/lib/apt/lists/*; \
     fi \
  && if command -v strip; then find /opt/raft-exporter -type f -name '*.so' -exec strip --strip-unneeded {} +; fi
-COPY pyproject.toml README.md LICENSE ./
+COPY pyproject.toml DESCRIPTION.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/
 COPY rules/optional rules/optional/

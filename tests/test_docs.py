@@ -7,6 +7,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tomllib
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -32,6 +33,7 @@ DOCS = sorted((ROOT / "docs").rglob("*.md"))
 PAGES = [
     *(ROOT / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md")),
     ROOT / "observer" / "README.md",
+    ROOT / "DESCRIPTION.md",
     *DOCS,
     *sorted((ROOT / "deploy").rglob("*.md")),
 ]
@@ -62,6 +64,14 @@ def test_the_readme_links_every_page_for_users_and_contributing_every_page_for_d
     for page in set(DOCS) - {ROOT / "docs" / "runbook.md"}:  # it only forwards the links of released rules
         text = contributing if page.parent.name == "development" else readme
         assert f"({page.relative_to(ROOT)})" in text
+
+
+def test_the_description_of_the_package_links_to_no_file() -> None:
+    """A package index shows the description without the files of the repository."""
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    text = (ROOT / project["readme"]).read_text()
+    links = re.findall(r'(?:\]\(|\]: |(?:href|src|srcset)=")(\S+)', text)
+    assert [link for link in links if not link.startswith("https://")] == []
 
 
 def commands(text: str) -> Iterator[list[str]]:

@@ -58,7 +58,7 @@ def files(pattern: str) -> set[Path]:
 
 
 def test_all_files_of_the_wheel_are_copied():
-    packed = [*PACKED["packages"], *PACKED["force-include"], "pyproject.toml", "README.md", "LICENSE"]
+    packed = [*PACKED["packages"], *PACKED["force-include"], "pyproject.toml", "DESCRIPTION.md", "LICENSE"]
     needed = set().union(*map(files, packed))
     assert len(needed) > 100
     assert needed - set().union(*map(files, copied())) == set()
