@@ -24,7 +24,7 @@ _SHARED: Final = ("url", "system", "ca_file", "cert_file", "key_file")
 _INTRODUCTION: Final = """\
 # Commands
 
-`make generate` writes this reference from `raft_exporter/cli/`.
+This reference lists all commands of `raft-exporter`, and their options.
 
 The exit code is 0 for success, 1 for a failure, and 2 for wrong usage or an invalid configuration.
 [`health`](#health) has its own exit codes.

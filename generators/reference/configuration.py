@@ -68,7 +68,7 @@ def _heartbeat_timeouts() -> str:
 _INTRODUCTION: Final = f"""\
 # Configuration
 
-`make generate` writes this reference from `raft_exporter/config/schema.py`.
+This reference lists all keys of the sidecar's configuration file.
 
 The sidecar needs no configuration file if the [flags of `run`](cli.md#run) are enough. Example of a file:
 
@@ -99,8 +99,8 @@ $ raft-exporter run --config raft-exporter.yml
 - A name has 1 to 256 characters, without control characters. A URL has http or https, and no user. A field is
   a path of keys and list positions, such as `raft.peers.0`.
 - Durations are written as `500ms`, `1s`, `1m30s`, `2h`, `30d` or `4w`.
-- **T** is the HeartbeatTimeout of the node, but at most 1s. If the node does not report its HeartbeatTimeout,
-  it is {_heartbeat_timeouts()}.
+- **T** is the HeartbeatTimeout of the node, but at least 0.3s and at most 1s. If the node does not report its
+  HeartbeatTimeout, the sidecar assumes {_heartbeat_timeouts()}.
 - A [reload](installation.md#reload) applies some keys without a restart.
 
 """
