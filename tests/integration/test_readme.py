@@ -86,7 +86,7 @@ def commands(found):
 
 def test_every_code_block_is_tested():
     assert TEXT.count("```") == 2 * len(BLOCKS)
-    assert {language for language, _ in BLOCKS} == {"console", "yaml"}
+    assert {language for language, _ in BLOCKS} == {"console", "yaml", "text"}  # "text" is recorded output
     tested = [*INSTALL, *MAKE, *SETUP, *RUN, *CLIENT_STEPS, *PROBLEMS, *LOGS, *FIRST_LOOK]
     assert sorted(commands(tested)) == sorted(commands(STEPS))
     assert list(CONFIGS) == ["raft-exporter.yml"]
