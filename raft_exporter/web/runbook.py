@@ -42,6 +42,8 @@ _PAGE: Final = """\
 </body>
 </html>
 """
+_COMMENT: Final = re.compile(r"^<!--.*-->$", re.MULTILINE)
+"""A line that marks generated text. The renderer accepts no HTML, so it would show such a line."""
 _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
     RUNBOOK_PAGE: "runbook.html"
 }
@@ -91,7 +93,7 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
     from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to import, and rarely needed
 
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
-    tokens = parser.parse(markdown)
+    tokens = parser.parse(_COMMENT.sub("", markdown))
     headings = [
         (heading, "".join(each.content for each in text.children or ()))
         for heading, text in pairwise(tokens)

@@ -50,6 +50,11 @@ def test_a_table_is_aligned_without_inline_styles():
     assert "style=" not in page
 
 
+def test_the_marker_of_a_sample_is_not_shown():
+    page = runbook_page("<!-- sample: status -->\n```text\n$ raft-exporter status\n```")
+    assert ("sample" in page, "$ raft-exporter status" in page) == (False, True)
+
+
 def test_html_in_the_text_stays_text():
     assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
 
