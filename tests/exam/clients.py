@@ -8,13 +8,15 @@ from contextlib import contextmanager
 from lab.faults import FROM_SERVERS, RESET, firewall, together
 from lab.judges import judge
 from lab.timeline import Span
-from lab.waiting import require
+from lab.waiting import require, within
 from raft_exporter.demo.openbao import start_together
 from tests.exam.examination import names
 from tests.exam.outages import outage, rejoin
 
 _MOST = "Most servers can't forward requests.*The leader itself works"
 _CLOSED_PORT = 8199
+_OVERWRITTEN_WITHIN = 30.0
+"""Seconds in which a leader sends its snapshot to a server whose log differs."""
 
 
 def _without_forwarding(exam, followers):
@@ -144,8 +146,19 @@ def each_alone(exam):
         time.sleep(2 * judge.ALERT_DELAY)  # the tickets of the single servers must stay inhibited
 
 
+def _is_one_cluster(server, other):
+    """Return whether a write through one server arrives at the other."""
+    return server.put("joined", "1") and other.read("joined") == "1"
+
+
 def old_servers_return(exam):
-    """One server is recovered alone. Then the others start with their old data, and elect a leader."""
+    """One server is recovered alone. Against the advice, the others start with their old data.
+
+    They elect a leader, which contacts the recovered server. That has one of two results, which the step
+    can't choose. If the recovered server keeps its data, there are two clusters, and a page must say so.
+    Otherwise, the old leader overwrites that data, and no notification tells of the lost writes: see
+    "Known wrong reports" in docs/troubleshooting.md.
+    """
     cluster, recovered = exam.cluster, exam.follower()
     old = [each for each in cluster.servers if each is not recovered]
     what, words = f"recover {recovered.name} alone", "two clusters with different data.*Stop.*Do not wipe"
@@ -160,6 +173,14 @@ def old_servers_return(exam):
         time.sleep(2 * judge.ALERT_DELAY)
         with exam.away(*old):  # this is a new fault
             exam.start(*old)
+            leader = require(
+                "an old server leads", lambda: next((each for each in old if each.leads()), None)
+            )
+            if within(_OVERWRITTEN_WITHIN, lambda: _is_one_cluster(recovered, leader)):
+                exam.say(f"{leader.name} has overwritten the data of {recovered.name}")
+                if recovered.read("recovered") is not None:
+                    exam.complain("the write after the recovery has survived, but the manual calls it lost")
+                return
             named()
             exam.say(f"stop {recovered.name}")
             recovered.stop(patience=30)
