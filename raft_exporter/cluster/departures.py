@@ -28,7 +28,7 @@ class OwnKnowledge(NamedTuple):
     voters: Set[str]
     """The ids of the voters, including those in ``departed``."""
     departed: Set[str]
-    """The ids of the voters that have left according to earlier reports."""
+    """The ids of the voters that have left the cluster, according to earlier reports of other sidecars."""
     log_index: int | None
     """The node's last log index, which shows how new the node's Raft configuration is.
 
@@ -39,7 +39,7 @@ class OwnKnowledge(NamedTuple):
 
 
 def departed_voters(own: OwnKnowledge, reports: Iterable[Report]) -> set[str]:
-    """Return those of our voters that a newer configuration in one of the reports lacks.
+    """Return the voters that this sidecar knows, but that another sidecar's newer configuration lacks.
 
     The result is empty if less than a majority of the voters would remain. That limits the harm of a false
     report.
@@ -54,8 +54,9 @@ def _lacking_in(report: Report, own: OwnKnowledge) -> Set[str]:
     The node with the longer log has the newer configuration. If the logs can't be compared, the node that
     lost its leader later has the newer one.
 
-    A server that restarts without a leader can't check any token, so its sidecar often lacks the log and
-    the configuration. That sidecar still has its stored roster, with the seats that have become vacant.
+    A server that restarts without a leader can't check any token, so its sidecar often lacks the log and the
+    configuration. That sidecar still has its stored roster, which lists the voters that have left and are not
+    replaced yet.
     """
     if own.log_index is not None and report.log and report.configuration and report.configuration.servers:
         is_newer = report.log.index > own.log_index

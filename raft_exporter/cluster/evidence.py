@@ -110,7 +110,11 @@ class ObservationKind(StrEnum):
 
 
 class WriteResult(StrEnum):
-    """The result of a write probe. It can't tell if the server refuses it for a reason that is no outage."""
+    """The result of a write probe, which tests the cluster with a write that changes no data.
+
+    The result is ``cant_tell`` if the server refuses the probe for a reason that does not indicate an outage,
+    such as a rejected token.
+    """
 
     WORKED = "worked"
     FAILED = "failed"
@@ -239,7 +243,7 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     rejects_token: bool = False
     """The server rejects the sidecar's token.
 
-    The field exists only for the report, in which sidecars of version 0.7.0 expect it.
+    The field exists only because sidecars of version 0.7.0 expect it in the reports of other sidecars.
     """
 
 
@@ -462,7 +466,10 @@ class ReportedMember(Struct, frozen=True):
 
 
 class SidecarPaused(Struct, frozen=True, tag=True):
-    """This sidecar was paused for longer than T. It has observed nothing in this time."""
+    """This sidecar was paused, and has observed nothing in that time.
+
+    Only a pause longer than T counts. T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s.
+    """
 
 
 class ReportedLog(Struct, frozen=True):
@@ -474,7 +481,7 @@ class ReportedLog(Struct, frozen=True):
 
 
 class ReportedVoter(Struct, frozen=True, rename={"takes_part": "confirms"}):
-    """A voter's standing, as the reporting sidecar sees it.
+    """Whether a voter counts toward the failure tolerance, according to the reporting sidecar.
 
     The fields have the values of :class:`raft_exporter.health.voters.standing.Voter`.
     """
@@ -513,7 +520,9 @@ class UnverifiedProblem(Struct, frozen=True):
 
 
 class ReportedAbsence(Struct, frozen=True):
-    """How long a member has been away, as it appears in a report. The restart time is measured against it.
+    """How long a member has been away, as one sidecar reports it to the others.
+
+    The member's alerts wait until this time exceeds ``cluster.restart_time``.
 
     The member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0 if it is still
     away.
@@ -525,7 +534,10 @@ class ReportedAbsence(Struct, frozen=True):
 
 
 class Seat(Struct, frozen=True):
-    """The place of one voter in the roster, with that voter's id, short name and address."""
+    """One of the voters that the cluster should have, with its id, short name and address.
+
+    The list of these voters is the roster. If a voter leaves, its seat stays vacant until a new voter joins.
+    """
 
     id: str
     name: str
@@ -537,7 +549,10 @@ class Seat(Struct, frozen=True):
 
 
 class ReportedRoster(Struct, frozen=True):
-    """A sidecar's roster in its report: how many voters the cluster should have, and the vacant seats."""
+    """How many voters the cluster should have, and which have left without a replacement.
+
+    A sidecar sends this in its report to the other sidecars.
+    """
 
     size: int
     vacancies: tuple[Seat, ...] = ()
@@ -552,7 +567,10 @@ class WriteProbeState(Struct, frozen=True):
     worked: float | None = None
     """The seconds since a probe last worked. None if none has."""
     is_only_slow: bool = False
-    """No probe has really failed: the open one has only waited for seconds, and may still succeed."""
+    """No write probe has really failed.
+
+    The pending one has only waited for seconds, and may still succeed.
+    """
 
     @property
     def has_failed(self) -> bool:
@@ -566,7 +584,10 @@ ASSESSMENT_KEYS: Final = {
     "cant_tell_members": "unseen",
     "inhibiting": "covering",
 }
-"""The released names of fields, in reports and in evidence files."""
+"""The names under which fields of ``Assessment`` appear in reports and in evidence files.
+
+Released versions read these names, so they differ from the names in the code.
+"""
 
 
 class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
@@ -576,9 +597,9 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The id of the leader according to the reporter. Empty if it knows none."""
     voters: tuple[ReportedVoter, ...] = ()
     confirming: tuple[tuple[str, str], ...] = ()
-    """The check and the member of each problem that is pending at the reporter."""
+    """The problems that the reporting sidecar finds, but that do not fire yet, as check and member."""
     abstains: tuple[str, ...] = ()
-    """The checks on which the reporter does not vote, because it lacks their source or can't tell."""
+    """The checks on which the reporting sidecar does not vote, because it lacks the evidence."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
@@ -601,12 +622,18 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     resolved: tuple[tuple[str, str], ...] = ()
     """The check and the member of each problem that the reporter has seen resolve in the last two minutes."""
     restarted: tuple[tuple[str, float], ...] = ()
-    """The member and the ``set_at`` of each maintenance whose restart the reporter has noticed."""
+    """The maintenances in which the reporting sidecar has seen the member restart.
+
+    Each is a pair of the member's id and the time at which the maintenance was set (``set_at``).
+    """
     uptime: float | None = None
     """The seconds since the reporter started."""
     absences: tuple[ReportedAbsence, ...] = ()
     waiting: tuple[tuple[str, str, float], ...] = ()
-    """The check, the member and the seconds left of each problem whose alert waits for the restart time."""
+    """The problems whose alerts wait, because a stopped member still has time to restart.
+
+    Each entry has the check, the member and the seconds left.
+    """
     at_risk: tuple[str, ...] = ()
     """The members for which ``quorum_at_risk`` fires."""
     inhibiting: tuple[tuple[str, str], ...] = ()
@@ -624,7 +651,7 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The ids in the label ``missing`` of the reporter's alert RaftQuorumAtRisk.
 
     The field is set only if one of these members is no longer a voter. The ids stay listed even if new voters
-    fill some of the vacant seats. A new sidecar uses the ids to export the alert with the same label.
+    replace some of these members. A new sidecar uses the ids to export the alert with the same label.
     """
     write_probe: WriteProbeState | None = None
     """The state of the reporter's write probe. None if the probe is off, or if its version has none."""
@@ -681,7 +708,10 @@ class Report(Struct, frozen=True, tag=True):
     member_logs: tuple[MemberLog, ...] = ()
     """What the leader's autopilot knows about the members whose own sidecars do not report their logs."""
     leaderless_for: float | None = None
-    """The seconds since the reporter's node last had a leader, across sidecar restarts. None: unknown."""
+    """The seconds since the reporting sidecar's node last had a leader. None if that is unknown.
+
+    The time keeps counting across restarts of that sidecar.
+    """
 
 
 class OtherReport(Struct, frozen=True, tag=True):

@@ -19,7 +19,10 @@ from raft_exporter.cluster.thresholds import Thresholds
 
 
 class MemberEvidence(Struct):
-    """The evidence about one member. Times are in seconds of the observed clock, or :data:`NEVER`."""
+    """The evidence about one member, from which the failure detector derives its state.
+
+    Times are in seconds of the sidecar's monotonic clock, or :data:`NEVER` if the event has not happened.
+    """
 
     armed_at: float
     """When this sidecar began to watch the member. The time without contact never starts earlier.
@@ -95,13 +98,22 @@ class MemberEvidence(Struct):
     isolated: bool = False
     """The node beside this sidecar reaches no majority of the voters, so a silent member proves nothing."""
     reported_at: float = NEVER
-    """The last contact that a credible report of another sidecar contained."""
+    """The last contact with the member that another sidecar has reported.
+
+    Only credible reports count: those that are recent, and not from an isolated node.
+    """
     reported_since: float = NEVER
-    """Since when other sidecars have had contact without a gap."""
+    """Since when other sidecars have had contact with the member without a gap."""
     reported_main_loop_at: float = NEVER
-    """The last answered Raft probe that a credible report contained."""
+    """When the member last answered another sidecar's Raft probe, according to a credible report.
+
+    A report is credible if it is recent, and not from an isolated node.
+    """
     reported_host_at: float = NEVER
-    """The last answer of the member's host that a credible report contained."""
+    """When the member's host last answered another sidecar, according to a credible report.
+
+    A report is credible if it is recent, and not from an isolated node.
+    """
     reported_unanswered_at: float = NEVER
     """When another sidecar last reported that the member does not answer, although its host does."""
     reported_closed_at: float = NEVER
@@ -115,9 +127,12 @@ class MemberEvidence(Struct):
     its own, which gets its status, and the leader's, which sees it answer heartbeats.
     """
     silent_reporters: int = 0
-    """How many credible reporters have lost contact with the member, not counting its own sidecar."""
+    """How many other sidecars report that they have lost contact with the member.
+
+    The member's own sidecar does not count. Neither does an old report, or one from an isolated node.
+    """
     reporters_needed: int = 1
-    """How many ``silent_reporters`` confirm a failure.
+    """How many other sidecars must have lost contact with the member to confirm its failure.
 
     With that many reporters, a silent member is offline after ``gone_after``. With fewer, it is offline only
     after ``alone_after``.
@@ -132,7 +147,7 @@ class MemberEvidence(Struct):
     disconnected_at: float = NEVER
     """For this node, if it has no port: when its process closed the connection to this sidecar."""
     reported_missing: bool = False
-    """For a member without a port: a credible reporter expects contact with the member, and has none."""
+    """For a member without a Raft port: another sidecar expects contact with the member, and has none."""
 
     @property
     def is_own_port(self) -> bool:
@@ -144,7 +159,7 @@ class PortState(Enum):
     """Whether a member's Raft port refuses connections."""
 
     UNKNOWN = auto()
-    """No refusal counts. The port can be open, or unreachable."""
+    """No refused probe counts as evidence. The port can be open, or unreachable."""
     REFUSES = auto()
     """The port has refused a connection. The server may only be restarting."""
     CLOSED = auto()
@@ -161,7 +176,7 @@ class Contact(Enum):
 
 
 class Facts:
-    """The facts about one member at the observed time ``now``. ``previous`` is its last detected state.
+    """The facts about one member at the time ``now``. ``previous`` is its last detected state.
 
     A source that has gone silent proves nothing about the member. So a missing answer counts only if a probe
     was sent, or a heartbeat was due.
@@ -249,7 +264,10 @@ class Facts:
 
     @cached_property
     def is_heard_by_others(self) -> bool:
-        """Whether a member without a port is reached by other sidecars, and missed by none."""
+        """Whether other sidecars have contact with a member that has no Raft port to probe.
+
+        The result is false if any sidecar expects contact with that member and has none.
+        """
         e = self.evidence
         is_missed = self.is_missed or e.reported_missing
         return e.portless and self.contact is Contact.OTHERS and not is_missed
@@ -294,8 +312,8 @@ class Facts:
         if self.previous.state is State.STALLED:
             return self._now - answered_at >= t.suspect_after
         silence = self._now - max(answered_at, e.armed_at)
-        # Another sidecar's unanswered probe counts only after gone_after, when the member would otherwise be
-        # offline.
+        # An unanswered probe of another sidecar shows a hang only after gone_after without an answer. Without
+        # that probe, the member would be offline from then on.
         reported = silence >= t.gone_after and e.reported_unanswered_at > answered_at
         return silence >= t.suspect_after and (reported or probe_unanswered(e, t))
 
@@ -377,7 +395,8 @@ class Facts:
     def is_asked(self) -> bool:
         """Whether the member has had ``suspect_after`` to answer, so that its silence means something.
 
-        The time runs from the last contact, from ``armed_at`` or from ``awaited_since``, whichever is latest.
+        The time runs from the last contact, from the start of the watch (``armed_at``), or from when this
+        node began to expect answers to its heartbeats (``awaited_since``), whichever is latest.
         """
         since = max(self._contact_at, self.evidence.armed_at, self.evidence.awaited_since)
         return self._now - since >= self._limits.suspect_after
@@ -412,8 +431,8 @@ class Facts:
     def _report_valid(self) -> float:
         """The seconds for which a contact in another sidecar's report counts as recent.
 
-        A member without a port gets T more, because each contact waits up to T in the observer before a
-        sidecar can report it.
+        A member without a Raft port gets T more (the HeartbeatTimeout, from 0.3 to 1 s). Its contacts come
+        from the Go observer, where each waits up to T before a sidecar can report it.
         """
         return self._limits.suspect_after + (self._limits.unit if self.evidence.portless else 0.0)
 
@@ -434,12 +453,12 @@ class Facts:
 
     @cached_property
     def _contact_age(self) -> float:
-        """The seconds since this sidecar's last contact with the member, or since ``armed_at``."""
+        """The seconds since this sidecar last had contact with the member, or began to watch it."""
         return self._now - max(self._contact_at, self.evidence.contact_at, self.evidence.armed_at)
 
     @cached_property
     def _contact_age_of_all(self) -> float:
-        """The seconds since the last contact of any sidecar with the member, or since ``armed_at``."""
+        """The seconds since any sidecar had contact with the member, or since this one began to watch it."""
         return min(self._contact_age, self._now - self.evidence.reported_at)
 
 

@@ -37,7 +37,7 @@ class Identities:
 
     def __init__(self, node: Node, members: Members) -> None:
         self.strangers: dict[str, Stranger] = {}
-        """The confirmed strangers, by the id of the member whose address they have."""
+        """The different nodes that are confirmed to run at members' addresses, by the id of the member."""
         self.at_loopback: set[str] = set()
         """The members with a loopback address, in a cluster where other members have a routable one.
 
@@ -62,11 +62,11 @@ class Identities:
         self.strangers = {peer: each for peer, each in self.strangers.items() if peer in self._members}
 
     def update(self, limit: float, now: float) -> None:
-        """Confirm each stranger that has been reported for ``limit`` seconds.
+        """Confirm each different node that has been reported at a member's address for ``limit`` seconds.
 
-        A stranger whose last report is ``limit`` seconds old is forgotten. The confirmation waits because the
-        members of one cluster also disagree about the leader and the configuration for a moment when their
-        leader leaves.
+        Such a node is forgotten when its last report is ``limit`` seconds old. The confirmation waits because
+        the members of one cluster also disagree about the leader and the configuration for a moment when
+        their leader leaves.
         """
         recent = ((peer, each) for peer, each in self._suspected.items() if now - each.at < limit)
         self._suspected = {peer: each for peer, each in recent if peer in self._members}
@@ -78,9 +78,9 @@ class Identities:
         self.is_outsider = has_most or any(each.abandoned for each in others)
 
     def add_report(self, peer: str, report: Report, now: float, *, node_up: bool) -> None:
-        """Check whether the report from the sidecar at ``peer``'s address shows a stranger there.
+        """Check whether the report from the sidecar at ``peer``'s address shows a different node there.
 
-        A report with an unexpected id is not always from a stranger:
+        A report with an unexpected id does not always prove that:
 
         - If its node has a different Raft address, it is a neighbour on the same host.
         - If its node has neither a leader nor a log, the sidecar may only remember an old id.
@@ -118,12 +118,12 @@ class Identities:
 
         - A probe of another member's loopback address becomes a local error, unless the answer is from Raft.
         - An answer from a proxy in front of this node's dead process becomes a refusal.
-        - An answer from a stranger becomes a bad answer, with the stranger's id.
+        - An answer from a different node at the member's address becomes a bad answer, with that node's id.
         """
         peer, outcome, other_id = result.peer, result.outcome, ""
         has_own_id = result.term is not None
         if peer in self.at_loopback and peer != self._node.id and not has_own_id:
-            # The probe has reached this host, not the member's.
+            # A probe of a loopback address reaches this host, not the member's, so it proves nothing.
             return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)
         if peer == self._node.id:
             self.has_proxy = outcome is Outcome.BAD_ANSWER and self._node.has_ended(now)

@@ -21,11 +21,11 @@ class Leadership(Struct, frozen=True):
     id: str | None
     address: str | None
     missing_since: float | None = None
-    """Since when there is no leader."""
+    """Since when there is no leader. None if there is one, or if that is unknown."""
 
 
 def leadership(state: ClusterState, now: float) -> Leadership:
-    """Return the leader at the observed time ``now``.
+    """Return the leader at the time ``now``.
 
     If the sources of this node never name the leader, the sidecar of the leader reports it.
     """

@@ -99,7 +99,7 @@ class ProbeRecord(Struct):
 
 
 class Member:
-    """One member of the cluster. All times are in seconds of the observed clock.
+    """One member of the cluster. All times are in seconds of the sidecar's monotonic clock.
 
     Counters never decrease. A new address resets the evidence, but not the counters.
     """
@@ -134,7 +134,11 @@ class Member:
         """Whether this sidecar has ever received a report from the member's own sidecar."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
-        """When the member last became online after at least T in other states."""
+        """When the member last became online again after a real interruption.
+
+        A time in other states counts from T on, which is the HeartbeatTimeout, limited to between 0.3 and 1
+        s.
+        """
         self.moved_at = NEVER
         """When the member came back at a different address.
 
@@ -147,9 +151,15 @@ class Member:
         self._failed_at = NEVER
         """When the member last went offline, even in a maintenance."""
         self._maintenance: float | None = None
-        """The ``set_at`` of the maintenance in which the member last went offline. None: there was none."""
+        """The maintenance in which the member last went offline, identified by its ``set_at``.
+
+        None if the member was not in maintenance then.
+        """
         self.restored_contact_at = NEVER
-        """The last contact before this sidecar restarted. It is shown, but not used as evidence."""
+        """The last contact with the member before this sidecar restarted.
+
+        It is shown, but is not evidence.
+        """
         self._reset(now, contact_at=NEVER)
 
     def _reset(self, now: float, contact_at: float) -> None:
@@ -176,7 +186,7 @@ class Member:
         )
         """The input of the failure detector. :meth:`detect` completes it from the other sidecars' reports."""
         self.probe_sign: Sign | None = None
-        """Why the last probe failed, if that is known."""
+        """Why the last probe failed, such as a failed DNS lookup. None if that is unknown."""
         self.other_id = ""
         """The id of a different node that answered the last probe of the member's address, or empty."""
         self.sidecar_at = NEVER
@@ -296,7 +306,8 @@ class Member:
             restored=offline,
         )
         self.is_replaced = remembered.is_replaced
-        # Earlier versions stored only whether it was flapping.
+        # A database of an earlier version lacks the times of the failures, and has only the flag
+        # ``flapping``.
         failures = remembered.failures or (0.0,) * _FLAPPING * remembered.flapping
         self._failures.extend(now - age - failure_age for failure_age in failures)
         if remembered.contact_age is not None:
@@ -333,7 +344,7 @@ class Member:
         self.heartbeats.merge(heartbeats.buckets, heartbeats.total)
 
     def add_heartbeat(self, at: float, thresholds: Thresholds, *, forgeable: bool) -> None:
-        """Use a heartbeat as evidence."""
+        """Record a heartbeat between this node and the member as a contact at the time ``at``."""
         self.evidence.heartbeat_at = max(self.evidence.heartbeat_at, at)
         self._add_process_contact(self.evidence.heartbeat_at, thresholds, forgeable=forgeable)
 
@@ -348,7 +359,7 @@ class Member:
         self.evidence.heartbeat_at = self.evidence.vouched_at = self.evidence.opaque_at = NEVER
 
     def add_status(self, status: NodeStatus, at: float, thresholds: Thresholds) -> None:
-        """Use a status of this node as evidence."""
+        """Record a status that this node has sent, as a contact with it, with its term and its log index."""
         self.evidence.status_at, self.evidence.disconnected_at = at, NEVER
         self._add_process_contact(at, thresholds, forgeable=status.forgeable)
         if status.term is not None:
@@ -407,7 +418,7 @@ class Member:
     def add_own_report(self, row: ReportedMember, at: float) -> None:
         """Record when the member's own sidecar last had contact with it. ``at`` is the report's time.
 
-        This counts even if the member is isolated, when the rest of that report is not credible.
+        This counts even if the member is isolated, when the rest of that report is ignored.
         """
         if row.heartbeat is not None:
             self._own_sidecar_contact_at = max(self._own_sidecar_contact_at, at - row.heartbeat)
@@ -484,7 +495,8 @@ class Member:
         the member's present maintenance, or None.
         """
         evidence = self.evidence
-        # A gap in the reported contacts starts a new run, which a recovering member has to complete.
+        # After a gap in the contacts that other sidecars report, a recovering member has to answer for the
+        # whole rise_span again.
         heard_after = reports.reported_at - evidence.reported_at
         answered_after = reports.reported_main_loop_at - evidence.reported_main_loop_at
         if evidence.portless:
@@ -495,7 +507,8 @@ class Member:
         evidence.reported_at = max(evidence.reported_at, reports.reported_at)
         evidence.reported_main_loop_at = max(evidence.reported_main_loop_at, reports.reported_main_loop_at)
         if evidence.portless and not self._awaits(heartbeats):
-            # This sidecar can neither probe the member nor expect its heartbeats, so it adopts the reports.
+            # This sidecar can neither probe the member nor expect its heartbeats. So the contacts that other
+            # sidecars report count as its own.
             evidence.contact_at = max(evidence.contact_at, evidence.reported_at)
         self.ended_at = max(self.ended_at, reports.reported_closed_at)
         self._end_stall()
@@ -569,8 +582,8 @@ class Member:
             at if at >= evidence.armed_at else NEVER
             for at in (heard_at, evidence.main_loop_at, self._host_at)
         )
-        # The last sign of a hung main loop is reported even from before armed_at, because the hang can have
-        # begun before this sidecar started.
+        # The last sign of a hung main loop is reported even if it is from before this sidecar began to watch
+        # the member (armed_at), because the hang can have begun before this sidecar started.
         if evidence.main_loop_stopped:
             main_loop_at = evidence.main_loop_at
         other_process = evidence.bad_answers and evidence.path_proven
@@ -777,8 +790,8 @@ class Member:
                 if result.waiting is not None:
                     evidence.asked_at = at - result.waiting
                 elif evidence.unanswered == 1:
-                    # The probe could not connect. Only an answer of the host after this time shows that it is
-                    # up.
+                    # The probe could not connect. Only an answer of the member's host after this probe shows
+                    # that the host is up.
                     evidence.asked_at = at
                 if result.host_age is not None:
                     # The connection succeeded, so the port is open. The run of contacts goes on too, because
@@ -804,7 +817,8 @@ class Member:
                 evidence.last_refusal_at = at
             case _:
                 return
-        # A failed probe ends the run of contacts only if the port is known to be the member's.
+        # A failed probe interrupts the member's recovery (its run of contacts without a gap) only if the
+        # probed port is known to be the member's.
         if evidence.is_own_port:
             evidence.run_first_at = NEVER
 

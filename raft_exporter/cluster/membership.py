@@ -23,8 +23,8 @@ from raft_exporter.cluster.thresholds import Thresholds
 class Members(dict[str, Member]):
     """The members by id.
 
-    A voter that was down when the cluster removed it stays here, marked as ``removed``, while its seat in the
-    roster is vacant. Consul's autopilot removes a dead server within seconds, and no alert could name it
+    A voter that was down when the cluster removed it stays here, marked as ``removed``, until a new voter
+    replaces it. Consul's autopilot removes a dead server within seconds, and no alert could name it
     otherwise. When a member leaves or changes its address, what the ``reports`` say about it is dropped.
     """
 
@@ -187,7 +187,7 @@ class Members(dict[str, Member]):
         return next((member for member in same if not member.removed), None) if old.removed else None
 
     def seats(self) -> tuple[list[Seat], list[Seat]]:
-        """Return the seats of the voters, and those of the removed members."""
+        """Return a :class:`Seat` (id, name and address) for each voter, and one for each removed member."""
         seats = {
             member: Seat(
                 peer,
@@ -201,9 +201,10 @@ class Members(dict[str, Member]):
         return [seats[each] for each in self.voters], [seat for each, seat in seats.items() if each.removed]
 
     def drop_removed(self, roster: Roster) -> None:
-        """Forget each removed member whose seat is filled, or that is online again.
+        """Forget each removed member that a new voter has replaced, or that is online again.
 
-        An ``abandoned`` member stays even if it is online, because its old data can form a second cluster.
+        A member that a recovery left out (``abandoned``) stays even if it is online, because its old data can
+        form a second cluster.
         """
         for peer, member in list(self.items()):
             is_back = member.detected.state is State.ONLINE and not member.abandoned

@@ -21,9 +21,9 @@ class Mute(Struct, frozen=True):
     holder: str
     override: ReportedOverride
     until: float
-    """The observed time at which the mute expires. In the database, this is the number of seconds left."""
+    """The time at which the mute expires. In the database, this is the number of seconds left."""
     finished: bool = False
-    """The override is a maintenance whose restart is over, although the holder still reports it."""
+    """The override is a maintenance whose restart is over, although the other sidecar still reports it."""
 
     @property
     def author(self) -> str:
@@ -31,9 +31,9 @@ class Mute(Struct, frozen=True):
         return self.override.author or "an operator"
 
     def as_override(self, now: float, wall: float) -> Override:
-        """Return the mute as an override that only mutes.
+        """Return this mute from another sidecar as an override that silences alerts, but forces no state.
 
-        ``wall`` is the Unix time of the observed ``now``.
+        ``wall`` is the Unix time that corresponds to ``now``.
         """
         return Override(
             set_at=self.override.set_at,
@@ -48,9 +48,10 @@ class Mute(Struct, frozen=True):
 
 
 class Mutes:
-    """The mutes from the last report of each other sidecar.
+    """The overrides that only other sidecars have, from their last reports. They mute alerts here too.
 
-    A mute lasts until it expires, even if no further report arrives: its holder's host may be powered off.
+    Such a mute lasts until it expires, even if no further report arrives: the host of the sidecar that has
+    the override may be powered off.
     """
 
     def __init__(self) -> None:
@@ -92,5 +93,5 @@ class Mutes:
         )
 
     def restore(self, stored: Iterable[Mute], stored_at: float) -> None:
-        """Use the mutes that were stored at the observed time ``stored_at``."""
+        """Restore the mutes (other sidecars' overrides) that were stored at the time ``stored_at``."""
         self._mutes = [replace(mute, until=stored_at + mute.until) for mute in stored]

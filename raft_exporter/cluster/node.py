@@ -38,7 +38,10 @@ A new term and a new leader id within this time count as one leader change.
 
 @dataclass(slots=True)
 class Node:
-    """The node beside this sidecar, as it reports itself. Times are in seconds of the observed clock."""
+    """The node beside this sidecar, as it reports itself.
+
+    Times are in seconds of the sidecar's monotonic clock.
+    """
 
     id: str | None = None
     address: str = ""
@@ -121,7 +124,8 @@ class Node:
         heard_at = max(self.leader_heartbeat_at, self.leader_contact_at)
         if self.main_loop_at == NEVER or (not leads and now - heard_at >= _MIN_PAUSE):
             return False
-        # A leader with followers sends a sign once per HeartbeatTimeout. Other nodes can take a second more.
+        # A leader with followers shows its main loop in the telemetry once per HeartbeatTimeout. Other nodes
+        # can take a second more.
         longest = heartbeat_timeout + (0.25 if leads and others else 1)
         until = self.telemetry_at if leads else min(self.telemetry_at, heard_at)
         return until - self.main_loop_at >= max(_MIN_PAUSE, longest)
@@ -136,7 +140,7 @@ class Node:
         return min(now - self.closed_since, now - self.telemetry_at) >= _MIN_PAUSE
 
     def add_status(self, status: NodeStatus, at: float) -> None:
-        """Replace the status."""
+        """Record the status that the node reported at the time ``at``, in place of its previous one."""
         self.status, self.status_at, self.sealed_at, self.closed_since = status, at, NEVER, None
         if status.role is Role.FOLLOWER:
             self.unserved_since = None
@@ -144,11 +148,11 @@ class Node:
             self.led_at = at
 
     def add_opinion(self, opinion: ServerOpinion, _: float) -> None:
-        """Replace the last :class:`ServerOpinion` of the node."""
+        """Record what the node's server reports besides Raft, such as its autopilot's view of the members."""
         self.opinion = opinion
 
     def add_telemetry(self, heard: TelemetryHeard, now: float) -> None:
-        """Add a sign of the node's telemetry."""
+        """Record that the node's telemetry still arrives."""
         self.telemetry_at = max(self.telemetry_at, now - heard.age)
 
     def add_timer(self, timed: Timed, now: float) -> None:

@@ -26,10 +26,13 @@ MAX_TEXT: Final = 500
 
 
 class Override(Struct, frozen=True, order=True, omit_defaults=True):
-    """One override of one member.
+    """An operator's setting that mutes the alerts of one member, or forces the state that is shown for it.
 
-    ``state`` is one of :data:`FORCED`, or empty to clear the previous override. The fields are in the order
-    of precedence: the greatest ``set_at`` wins, then the greatest ``node``, and so on.
+    ``state`` is the forced state, ``ignore`` to only mute, or empty to clear the previous override. ``peer``
+    is the member's id. ``set_at`` and ``expires_at`` are Unix times.
+
+    If a member has several overrides, the fields decide in their order: the greatest ``set_at`` wins, then
+    the greatest ``node``, and so on.
     """
 
     set_at: float

@@ -24,12 +24,12 @@ Without a limit, the number of requests would grow with the square of the cluste
 
 
 class ReportedContact(Struct, frozen=True):
-    """What one sidecar reported about one member. Times are in seconds of the observed clock."""
+    """What one sidecar reported about one member. Times are in seconds of the sidecar's monotonic clock."""
 
     contact_at: float
-    """The last direct contact of any kind."""
+    """That sidecar's last direct contact of any kind with the member."""
     main_loop_at: float
-    """The last answered Raft probe."""
+    """When the member last answered a Raft probe of that sidecar."""
     silent_since: float
     """The last contact, or when that sidecar started to watch the member."""
     refused: bool
@@ -44,10 +44,10 @@ class ReportedContact(Struct, frozen=True):
 
 
 class ReceivedReport(Struct, frozen=True):
-    """The latest report of one sidecar, which was created at the observed time ``at``.
+    """The latest report of one other sidecar. ``at`` is when it was created, by this sidecar's clock.
 
-    ``members`` has the report's rows by member id, with observed times in place of ages. ``assessment`` is
-    empty if the report has none.
+    ``members`` has the report's rows by member id, with times of this sidecar's clock in place of ages.
+    ``assessment`` has the reporter's own conclusions, and is empty if the report has none.
     """
 
     report: Report
@@ -80,7 +80,10 @@ class ReceivedReport(Struct, frozen=True):
 
 
 class ReportSummary(Struct, frozen=True):
-    """The content of all credible reports about one member, as fields of ``MemberEvidence``."""
+    """What the other sidecars report about one member, as fields of ``MemberEvidence``.
+
+    Only credible reports count: those that are recent, and not from an isolated node.
+    """
 
     reported_at: float = NEVER
     reported_main_loop_at: float = NEVER
@@ -118,7 +121,7 @@ class Reports:
             received.members.pop(peer, None)
 
     def credible(self, thresholds: Thresholds, now: float) -> dict[str, ReceivedReport]:
-        """Return the credible reports, by reporter."""
+        """Return the reports that are recent and not from an isolated node, by reporter."""
         return {
             reporter: received
             for reporter, received in self._latest.items()
@@ -128,19 +131,22 @@ class Reports:
     def own_report(self, peer: str, thresholds: Thresholds, now: float) -> ReceivedReport | None:
         """Return the report of a member's own sidecar, or None if it is older than ``suspect_after``.
 
-        The report need not be credible: a sidecar knows the state of its own node even if that node is
-        isolated.
+        The report counts even if the member is isolated, because a sidecar still knows the state of its own
+        node.
         """
         received = self._latest.get(peer)
         return received if received is not None and now - received.at < thresholds.suspect_after else None
 
     def leader(self, thresholds: Thresholds, now: float) -> str | None:
-        """Return the only member whose credible report says that it leads, or None."""
+        """Return the member whose sidecar reports that it leads. None if no member or several members do.
+
+        Old reports and those from isolated nodes do not count.
+        """
         leaders = [peer for peer, received in self.credible(thresholds, now).items() if received.report.leads]
         return leaders[0] if len(leaders) == 1 else None
 
     def latest(self) -> dict[str, ReceivedReport]:
-        """Return the last report of each reporter, credible or not."""
+        """Return the last report of each other sidecar, even if it is old or from an isolated node."""
         return dict(self._latest)
 
 
@@ -163,7 +169,7 @@ def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
 
 
 def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresholds) -> ReportSummary:
-    """Summarize the credible reports about ``peer``.
+    """Summarize what the other sidecars' recent reports (``credible``) say about the member ``peer``.
 
     The member's own sidecar does not count among the ``silent_reporters``: it runs on the same host, so it
     can't confirm that this host is down.

@@ -23,13 +23,16 @@ MAX_VOTERS: Final = 99
 """The largest number of voters that a setting or a report may state."""
 
 _LASTING: Final = 86_400.0
-"""Seconds for which the cluster must have additional voters before the roster's size grows to include them.
+"""Seconds for which the cluster must have additional voters before it is expected to keep them.
 
-Replacing hosts adds voters for a while, and their removal must not leave vacant seats. The wait applies only
-to sizes above three.
+Replacing hosts adds voters for a while, and their removal must not be reported as missing voters. The wait
+applies only to sizes above three.
 """
 _NEW: Final = 15.0
-"""Seconds for which a sidecar without a stored roster adopts the roster that the other sidecars report."""
+"""Seconds for which a new sidecar takes the list of intended voters (the roster) from the others.
+
+This applies only if the sidecar has no stored roster.
+"""
 
 
 class StoredRoster(Struct, frozen=True):
@@ -46,7 +49,10 @@ class StoredRoster(Struct, frozen=True):
 
 
 class Roster:
-    """The seats of one cluster, as this sidecar knows them."""
+    """The voters that the cluster should have, as this sidecar knows them.
+
+    Each voter has a seat. When a voter leaves, its seat is vacant until a new voter fills it.
+    """
 
     def __init__(self, configured: int | None = None) -> None:
         self.configured = configured
@@ -57,9 +63,9 @@ class Roster:
         The value is never stored, so that a corrected setting takes effect.
         """
         self.vacancies: dict[str, Seat] = {}
-        """The seats of the voters that have left and are not replaced, the oldest first."""
+        """The voters that have left the cluster and are not replaced yet, by id, the oldest first."""
         self.is_adopted = False
-        """Whether this roster was taken from the reports of other sidecars, which may be unauthenticated."""
+        """Whether the intended voters came from other sidecars' reports, which may be unauthenticated."""
         self._size = 0
         self._voters: dict[str, Seat] = {}
         self._cluster_id = ""
@@ -78,15 +84,16 @@ class Roster:
         return bool(self.configured or self.bootstrap_expect)
 
     def has_seat(self, peer: str) -> bool:
-        """Return whether a server is a voter, or has left a seat that is still vacant."""
+        """Return whether a server is a voter, or is a former voter that no new voter has replaced yet."""
         return peer in self._voters or peer in self.vacancies
 
     def update(
         self, voters: Sequence[Seat], removed: Sequence[Seat], opinion: ServerOpinion, now: float
     ) -> None:
-        """Update the seats from the present Raft configuration. Call this only while the node has a leader.
+        """Update the intended and the missing voters from the present Raft configuration.
 
-        ``removed`` are the seats of the members that were down when the cluster removed them.
+        Call this only while the node has a leader. ``removed`` are the members that were down when the
+        cluster removed them.
         """
         self.bootstrap_expect, self._now = opinion.expected_voters or 0, now
         is_other_cluster = opinion.cluster_id and self._cluster_id not in {"", opinion.cluster_id}
@@ -100,11 +107,14 @@ class Roster:
         self._fill([seat for seat in voters if seat.id not in before])
 
     def vacate(self, peers: Collection[str]) -> None:
-        """Make the seats of these voters vacant. They have left, although no leader can confirm it now."""
+        """Record that these voters have left, although no leader can confirm it yet."""
         self.vacancies |= {peer: self._voters.pop(peer) for peer in sorted(peers) if peer in self._voters}
 
     def adopt(self, reported: Sequence[ReportedRoster]) -> None:
-        """Adopt the most common of the ``reported`` rosters, if this sidecar's own roster is still new."""
+        """Take the intended size and the missing voters from what most other sidecars have ``reported``.
+
+        This happens only in the first seconds of a sidecar that has no stored roster.
+        """
         if reported and self._now < self._new_until:
             ((common, _),) = Counter(reported).most_common(1)
             self.is_adopted |= common.size != self._size or bool(common.vacancies)
@@ -113,7 +123,11 @@ class Roster:
             self._fill(())
 
     def report(self) -> ReportedRoster | None:
-        """Return the roster for the report, without addresses. None while it is unknown or still new."""
+        """Return the intended number of voters and the missing ones, for the report to the other sidecars.
+
+        Addresses are left out. The result is None while the roster is unknown, or may still be adopted from
+        other sidecars.
+        """
         if not self._size or self._now < self._new_until:
             return None
         vacancies = (replace(seat, address="") for seat in self.vacancies.values())
@@ -128,7 +142,7 @@ class Roster:
         return StoredRoster(self._size, *seats, unchanged_for, self._cluster_id)
 
     def restore(self, stored: StoredRoster, now: float) -> None:
-        """Use a stored roster, however old it is."""
+        """Restore the intended and the missing voters from the database, however old the record is."""
         self._size, self._cluster_id, self.is_adopted = stored.size, stored.cluster_id, False
         self._voters = {seat.id: seat for seat in stored.voters}
         self.vacancies = {seat.id: seat for seat in stored.vacancies}
@@ -147,7 +161,9 @@ class Roster:
             self._size = min(self._size, self.configured)
 
     def _fill(self, new_voters: Sequence[Seat]) -> None:
-        """Remove the vacant seats that the ``new_voters`` fill.
+        """Decide which of the voters that have left are replaced by ``new_voters``, and forget those.
+
+        Each voter that has left has a vacant seat.
 
         A new voter takes its own former seat, else a seat with its address or name, else the seat that became
         vacant last. It takes the seat of a failed voter only if no other seat is vacant. So the routine

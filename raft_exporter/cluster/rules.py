@@ -35,7 +35,8 @@ RULES: Final = (
         lambda f: f.is_starting,
         "It joined after the sidecar started, has never answered, and 15 T have not passed.",
     ),
-    # A refusal also counts on an isolated node, because the node did reach the host.
+    # This rule comes before those for an isolated node: a refused connection proves that the node did reach
+    # the member's host.
     Rule(
         State.OFFLINE,
         Reason.REFUSED,
@@ -210,7 +211,7 @@ RULES: Final = (
 
 
 def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected, now: float) -> Detected:
-    """Return the state of one member at the observed time ``now`` (seconds), after the ``previous`` one."""
+    """Return the state of one member at the time ``now``. ``previous`` is its last detected state."""
     facts = Facts(evidence, thresholds, previous, now)
     # A member that was restored as offline may have returned long ago, while this sidecar was stopped. So a
     # contact makes it online without the state recovering in between.

@@ -81,7 +81,7 @@ class ClusterState:
 
     def __init__(self, thresholds: Thresholds, static: Sequence[Server], now: float) -> None:
         self.thresholds = thresholds
-        """The thresholds in force."""
+        """The failure detector's present thresholds, in seconds."""
         self.started_at = now
         self.resumed_at = NEVER
         """When the last pause of the sidecar, or the last isolation of its node, ended."""
@@ -97,7 +97,10 @@ class ClusterState:
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
         self.remaining_members: frozenset[str] | None = None
-        """The cluster's members, if reports show that this node was removed without noticing. Else None."""
+        """The cluster's members, if other sidecars report that this node was removed without noticing it.
+
+        None in any other case.
+        """
         self.reports = Reports()
         self.members = Members(self.reports)
         self.roster = Roster()
@@ -143,7 +146,7 @@ class ClusterState:
         self._update_members(now)
 
     def take(self, evidence: Evidence, now: float) -> None:
-        """Add evidence at the observed time ``now``.
+        """Add evidence at the time ``now``.
 
         Evidence about a server that is not a member is ignored.
         """
@@ -171,7 +174,9 @@ class ClusterState:
         maintenances = self._maintenances(now)
         for peer, member in self.members.items():
             if member.removed and self.members.successor(peer):
-                continue  # a new member has its address, so no answer from there is its own
+                # A new member has this removed member's address, so no answer from there is from the removed
+                # one.
+                continue
             own = peer == self.node.id
             reports = summarize(peer, credible, self.thresholds)
             if own:
@@ -198,7 +203,7 @@ class ClusterState:
         return transitions
 
     def _maintenances(self, now: float) -> dict[str, float]:
-        """Return the ``set_at`` of each member's maintenance, at any sidecar."""
+        """Return the members that are in maintenance at any sidecar, each with the time when it was set."""
         reported = (mute.override for mute in self.mutes.active(now))
         own = {peer: override.set_at for peer, override in self.overrides.items() if override.until_online}
         return {override.peer: override.set_at for override in reported if override.until_online} | own
@@ -223,7 +228,10 @@ class ClusterState:
         return self.thresholds.unit / (4 if self.is_large else 10)
 
     def all_answer(self, now: float) -> bool:
-        """Return whether all members are online and were heard within the last T."""
+        """Return whether all members are online, and each had contact with this sidecar within the last T.
+
+        T is the HeartbeatTimeout, limited to between 0.3 and 1 s.
+        """
         return bool(self.members) and all(
             member.detected.state is State.ONLINE and member.without_contact(now) < self.thresholds.unit
             for member in self.members.values()
@@ -328,7 +336,8 @@ class ClusterState:
             if stored.leaderless_for is not None:
                 self.node.had_leader_at = max(self.node.had_leader_at, now - age - stored.leaderless_for)
         self._update_members(now)
-        # The stored members include voters that were removed while offline. The roster shows which ones.
+        # The stored members include voters that were removed while offline. The roster lists them as having
+        # left, so they are marked as removed again.
         if self.configuration is None:
             self._drop_departed(self._other_voters & self.roster.vacancies.keys(), now)
         return True
@@ -363,7 +372,10 @@ class ClusterState:
         return max(self.resumed_at, self.started_at)
 
     def has_just_woken(self, now: float) -> bool:
-        """Return whether ``woke_at`` is so recent that the evidence may still be from before it."""
+        """Return whether this sidecar has only just started, or come out of a pause or an isolation.
+
+        Its evidence may then still be from before that moment.
+        """
         return now - self.woke_at < self.thresholds.suspect_after
 
     def names(self) -> Mapping[str, str]:
@@ -371,7 +383,7 @@ class ClusterState:
         return self.members.names
 
     def name_of(self, peer: str) -> str:
-        """Return the short name of a member, of a voter that has left a vacant seat, or of this node.
+        """Return the short name of a member, of a voter that has left and is not replaced, or of this node.
 
         This node has a name even if it is not a member. While its id is unknown, pass an empty ``peer``.
         """
@@ -394,7 +406,7 @@ class ClusterState:
 
     @property
     def expected(self) -> set[str]:
-        """The ids of the members, and of the voters that have left a vacant seat.
+        """The ids of the members, and of the voters that have left and are not replaced yet.
 
         An operator can set overrides only for these ids.
         """
@@ -426,7 +438,7 @@ class ClusterState:
     def node_up(self, now: float) -> bool:
         """Return whether the node has sent its status within the last 3 T.
 
-        A healthy node sends one every T.
+        T is the HeartbeatTimeout, limited to between 0.3 and 1 s. A healthy node sends a status every T.
         """
         return now - self.node.status_at < 3 * self.thresholds.unit
 
@@ -435,7 +447,10 @@ class ClusterState:
         return self.node.status if self.node_up(now) else None
 
     def recent_opinion(self, now: float) -> ServerOpinion:
-        """Return the node's :class:`ServerOpinion`, or an empty one if the node has sent no status lately."""
+        """Return what the node's server reports besides Raft, such as its version and its autopilot's view.
+
+        The result is empty if the node has sent no status lately.
+        """
         return self.node.opinion if self.node_up(now) else ServerOpinion()
 
     def role(self, now: float) -> Role:
@@ -558,8 +573,8 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            # A removed server reports on an old configuration. Use only its mutes, and whether it knows that
-            # it was removed.
+            # A removed server reports on an old configuration. Use only its overrides that mute members, and
+            # whether it knows that it was removed.
             self.mutes.take(report, self.expected, now)
             if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
                 reporter.knew_removal_at = now
@@ -679,7 +694,8 @@ class ClusterState:
         node, before = self.node, self.node.status
         node.add_status(status, at)
         if status.leader_id == "" and before is not None and before.leader_id is None:
-            # Until now, no source could tell whether there is a leader. So the time without one starts here.
+            # Before this status, no source could tell whether there is a leader. So the time without a leader
+            # starts with this status.
             node.leader_since = at
         self._set_role(status.role)
         if status.leader_id is not None:
@@ -773,11 +789,11 @@ class ClusterState:
         if not worked.within:
             self.node.main_loop_seen_at = max(self.node.main_loop_seen_at, at)
         elif self.node.main_loop_seen_at >= at - worked.within:
-            return  # other telemetry has shown when the counter grew
+            return  # other telemetry has already shown the exact time of this sign of the main loop
         self.node.snapshot = at, (at + worked.within + TELEMETRY_GAP if worked.installs_snapshot else NEVER)
         if worked.any_group and self.own is not None and self.own.speaks_raft:
-            # The sign can be from another Raft group, so the member's evidence relies on the Raft probe
-            # instead.
+            # This sign of a main loop can be from another Raft group in the same process. So the failure
+            # detector does not get it, and relies on the Raft probe instead.
             self.node.main_loop_at = max(self.node.main_loop_at, at)
         else:
             self._add_main_loop(at, worked.within)
@@ -785,8 +801,8 @@ class ClusterState:
     def _add_main_loop(self, at: float, within: float = 0.0) -> None:
         self.node.main_loop_at = max(self.node.main_loop_at, at)
         if own := self.own:
-            # Use the earliest time at which the main loop can have worked, but none before armed_at: the
-            # report leaves out older evidence.
+            # Use the earliest time at which the main loop can have worked, but none before this sidecar began
+            # to watch the node (armed_at): its report to the other sidecars leaves out older evidence.
             own.add_main_loop(max(at - within, min(at, own.evidence.armed_at)))
 
     def _take_log(self, log: MemberLog, now: float) -> None:
@@ -847,7 +863,8 @@ class ClusterState:
         new = next((server.address for server in configuration.servers if server.id == node.id), "")
         node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
         if previous is None or configuration.servers != previous.servers:
-            # An isolation may end at once, because the voters have changed, and not the network.
+            # The voters have changed, and not the network. So if this node is isolated and reaches a majority
+            # of the new voters, its isolation ends without the usual wait.
             self._reachable_since = NEVER
         self._update_members(now, grace=None if previous is None else self.thresholds.join_grace)
 

@@ -74,7 +74,7 @@ REASONS: Final = {
 class Detected(Struct, frozen=True):
     """The failure detector's result for one member: its state, the reason, and since when it has that state.
 
-    ``since`` is in seconds of the observed clock. Overrides do not change this result.
+    ``since`` is in seconds of the sidecar's monotonic clock. Overrides do not change this result.
     """
 
     state: State

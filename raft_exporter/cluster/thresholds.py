@@ -21,7 +21,10 @@ _PositiveTime: TypeAlias = Annotated[float, Meta(gt=0, le=1000, extra=_UNIT)]
 
 
 class Policy(Struct, frozen=True):
-    """The thresholds as configured: multiples of T. The defaults are measured."""
+    """The failure detector's thresholds as configured, in multiples of T.
+
+    T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s. The defaults come from measurements.
+    """
 
     suspect_after: Annotated[
         _PositiveTime,
@@ -96,7 +99,10 @@ _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
 
 _MIN_UNIT: Final = 0.3
 _MAX_UNIT: Final = 1.0
-"""The limits of T in seconds. With a smaller T, a normal pause of a process would count as a fault."""
+"""The limits in seconds of T, the unit of the thresholds, which otherwise equals HeartbeatTimeout.
+
+With a smaller T, a normal pause of a process would count as a fault.
+"""
 
 _MIN_HOST_FRESH: Final = 2.5
 """The minimum of ``Thresholds.host_fresh``, in seconds.
@@ -107,7 +113,7 @@ sends at most one keepalive per second, so that proof must stay valid for longer
 
 
 class Thresholds(Struct, frozen=True, kw_only=True):
-    """The thresholds in force, in seconds. Create them with :meth:`of`."""
+    """The failure detector's thresholds in seconds, for one HeartbeatTimeout. Create them with :meth:`of`."""
 
     suspect_after: float
     refusal_span: float
@@ -127,9 +133,9 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     """
     heartbeat_timeout: float
     unit: float
-    """T: ``heartbeat_timeout``, but from 0.3 to 1 s."""
+    """T, the unit of most thresholds: ``heartbeat_timeout``, limited to between 0.3 and 1 s."""
     policy: Policy = msgspec.field(name="multiples")
-    """The configured thresholds, as multiples of T, from which the seconds are calculated."""
+    """The thresholds as configured, in multiples of ``unit``. The seconds are calculated from them."""
 
     @classmethod
     def of(cls, heartbeat_timeout: float | None, policy: Policy = DEFAULTS) -> Thresholds:
