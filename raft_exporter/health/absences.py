@@ -71,9 +71,12 @@ class Absences:
         self._seen_back: set[str] = set()
         """The members that this sidecar has seen working. It can tell the time of a stop only for these."""
         self._notify_at: dict[str, float] = {}
-        """When the restart time of each absent member ends. ``NEVER`` for a member that gets no wait."""
+        """When each absent member's time to restart ends, and its problems notify.
+
+        ``NEVER``: it gets no time.
+        """
         self._stopping_until: dict[str, float] = {}
-        """For each missing voter, the time until which it may only be shutting down (``_STOPPING``)."""
+        """For each missing voter that may look hung: until when it may only be shutting down."""
         self._voters: set[str] = set()
         """The voters of the Raft configuration."""
         self._remaining: set[str] = set()
@@ -88,7 +91,10 @@ class Absences:
         Such a problem never waits again. Otherwise, restarting a hung server would resolve its page.
         """
         self._overdue: set[str] = set()
-        """The members whose absence has notified, and that are not back. An outage gives them no new time."""
+        """The members that are still away, and whose absence has already sent a notification.
+
+        An outage gives them no new time to restart.
+        """
         self.returned: set[str] = set()
         """The members that have just come back. Their sidecars may still be starting."""
         self._outage = OutageWatch()
@@ -101,8 +107,8 @@ class Absences:
     def update(self, inputs: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
         """Update the absence and the wait of each member.
 
-        ``firing`` are the problems that this sidecar has found itself. ``fired`` are the problems in its
-        ledger, which show whether there is an outage.
+        ``firing`` are the problems that this sidecar has found itself. ``fired`` are those that have fired
+        and are not known to have ended. They show whether there is an outage.
         """
         now, expected = inputs.now, inputs.state.expected
         self._seen_back &= expected
@@ -145,7 +151,8 @@ class Absences:
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
         # A problem about the voters can already be firing for one voter when a second one begins to shut
-        # down. The second voter then has no restart time yet, so ``_stopping_until`` bridges that moment.
+        # down. The second voter's restart time has not begun yet, so the problem waits for its
+        # ``_stopping_until`` instead.
         until = self._stopping_until | self._notify_at if check.meaning.about_voters else self._notify_at
         ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
         enough_until = self._enough_until(ends) if check is QUORUM_AT_RISK else NEVER
@@ -203,7 +210,7 @@ class Absences:
         self._unnamed_until = began + inputs.sidecar.restart_time if _is_new(inputs) else NEVER
 
     def _note_notifying(self, problems: Collection[Problem], now: float) -> None:
-        """Remember which problems notify, and which members are overdue.
+        """Remember which problems notify, and which members have used up their time to restart.
 
         ``problems`` are the firing problems that do not wait. During an outage or a cold start, none is
         added: the page of the outage inhibits their alerts, so they have not notified.
@@ -231,8 +238,8 @@ class Absences:
         """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
-        # The cluster can already lose a voter again: a vacant seat is filled, and the problem is about to
-        # end.
+        # The cluster can already lose a voter again: a new voter has replaced one that left, and
+        # ``quorum_at_risk`` is about to end.
         if len(working) > majority(len(voters)):
             return max(self._notify_at.values(), default=NEVER)
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
@@ -271,7 +278,7 @@ class Absences:
         return inputs.now if member is None else inputs.now - member.without_contact(inputs.now)
 
     def _adopt(self, row: ReportedAbsence, at: float) -> None:
-        """Merge an absence from a report that was written at the observed time ``at``."""
+        """Merge a member's absence from another sidecar's report, which was written at the time ``at``."""
         began, away_at = at - row.age, at - row.back_for
         clock = self._clocks.setdefault(row.peer, _Clock(began, away_at))
         clock.away_at = max(clock.away_at, away_at)
@@ -289,7 +296,7 @@ def _is_new(inputs: CheckInput) -> bool:
 
 
 def _is_out(inputs: CheckInput, peer: str) -> bool:
-    """Return whether the server ``peer`` has left a vacant seat, or ``peer`` is this node and is isolated.
+    """Return whether the server ``peer`` has left without a replacement, or is this node and is isolated.
 
     Both count as away, although the state of the member can be ``online``.
     """
@@ -320,7 +327,11 @@ def _may_wait(inputs: CheckInput, peer: str) -> bool:
 
 
 def _notify_at(inputs: CheckInput, peer: str, clock: _Clock) -> float:
-    """Return when a member's wait ends. An absence of unknown age waits only for the first reports."""
+    """Return when the problems of an absent member begin to notify.
+
+    If the start of the absence is unknown, they wait only until the other sidecars' first reports have
+    arrived.
+    """
     if not _may_wait(inputs, peer):
         return NEVER
     if clock.began is None:

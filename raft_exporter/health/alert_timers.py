@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import Final
 
-# What the sidecar assumes about Prometheus and Alertmanager.
+# The next five times are what the sidecar assumes about the settings of Prometheus and Alertmanager.
 
 USUAL_SCRAPE: Final = 15.0
 """The scrape interval of the job that ``setup`` prints."""
@@ -32,7 +32,7 @@ So a ticket counts as sent when it has fired for this long without being inhibit
 once, because its ``group_wait`` is 1 s.
 """
 
-# What follows from the scrape interval.
+# The times in this group follow from the scrape interval of Prometheus.
 
 OUTAGE_HELD: Final = USUAL_SCRAPE + EVALUATION
 """For how long the alert of an outage is still exported after the outage has ended: 20 s.
@@ -71,8 +71,9 @@ If all sidecars go silent, the page then lasts until RaftNoReporters has taken o
 The rule of a ticket keeps the sample for a shorter time.
 """
 
-# What follows from the order in which alerts must end. Alertmanager sends an inhibited alert as soon as the
-# inhibiting alert has ended, even if the cluster is well by then. So the inhibiting alert must end last.
+# The time in this group follows from the order in which alerts must end. Alertmanager sends an inhibited
+# alert as soon as the inhibiting alert has ended, even if the cluster is well by then. So the inhibiting
+# alert must end last.
 
 MUTED_HELD: Final = EXPORTER_DOWN_EVALUATION + EVALUATION
 """For how long an alert that can inhibit others is still exported after an override has muted it: 35 s.
@@ -80,7 +81,7 @@ MUTED_HELD: Final = EXPORTER_DOWN_EVALUATION + EVALUATION
 The same override ends the inhibited alerts. RaftExporterDown is the slowest of them to end.
 """
 
-# Choices. Nothing in Prometheus or Alertmanager dictates these values.
+# The times in this group are our own choices. Nothing in Prometheus or Alertmanager dictates them.
 
 HELD: Final = 60.0
 """For how long an alert that was sent is still exported after its problem has ended.

@@ -178,7 +178,10 @@ class Maintenance:
 
 
 def _active(state: ClusterState, now: float) -> list[ReportedOverride]:
-    """Return the overrides that are active here, or at a sidecar with a credible report."""
+    """Return the overrides that are active here, or at another sidecar that has reported lately.
+
+    Reports of isolated nodes do not count.
+    """
     return [*all_overrides(state, now), *_shared(state.reports.credible(state.thresholds, now).values())]
 
 

@@ -1,7 +1,7 @@
 """Records when this sidecar last saw an outage, and whether that outage has paged.
 
 ``absences.py`` needs these times: after an outage that has paged, the voters that are still away get a new
-restart time. The input is the problems in the ledger.
+restart time. The input is the problems that have fired.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class OutageWatch:
 
     def __init__(self) -> None:
         self.began_at = self.seen_at = self.paged_at = NEVER
-        """Three observed times about the last outage.
+        """Three times about the last outage, in seconds of the sidecar's monotonic clock.
 
         ``began_at`` is its start, and ``seen_at`` when this sidecar last saw it. ``paged_at`` is when the
         sidecar last saw an outage that has surely paged.
@@ -42,7 +42,7 @@ class OutageWatch:
         self._has_seen_leader = False
 
     def update(self, inputs: CheckInput, fired: Collection[Problem]) -> None:
-        """Update the times from ``fired``, the agreed and the suspected problems of the last verdict.
+        """Update the times of the last outage from ``fired``, the agreed and the suspected problems.
 
         A muted outage does not count, because it does not page.
         """

@@ -2,7 +2,7 @@
 
 The sidecar calls :meth:`HealthChecks.update` with the cluster state. Each update does this:
 
-1. It updates the histories, and gives each voter a standing.
+1. It updates the histories, and rates whether the cluster can rely on each voter.
 2. It runs the checks. Their findings become this sidecar's problems, and enter its report.
 3. It counts the reports of all sidecars, including its own. The result is the verdict.
 4. It adds mutes, waits and texts to the problems of the verdict. The result is the notices.
@@ -82,7 +82,7 @@ class HealthChecks:
         self.sidecar = _NOTHING
         """The sidecar's own status, such as its free disk space and its settings, as of the last update."""
         self.writes = WriteSample(NEVER, None)
-        """What the last verdict proved about the writes."""
+        """Whether the sidecars' last verdict proved that writes work, or that they are blocked."""
         self.measured: Sequence[Measurement] = ()
         """The periods of working or blocked writes that the observer has shown at the last update."""
         self.probe_meter = ProbeMeter()
@@ -139,9 +139,9 @@ class HealthChecks:
     def is_due(self, state: ClusterState, now: float) -> bool:
         """Return whether :meth:`update` should run although no member has changed its state.
 
-        While a member is down, the failure detector runs up to ten times per T. The checks normally run only
-        about twice per T. They keep the detector's rate for the second in which a pending problem is due to
-        fire.
+        While a member is down, the failure detector runs up to ten times per T (the HeartbeatTimeout, from
+        0.3 to 1 s). The checks normally run only about twice per T. They keep the detector's rate for the
+        second in which a pending problem is due to fire.
         """
         is_expiring = any(
             0 <= now - problem.since - problem.raise_after < 1 for problem in self.findings.pending.values()
@@ -151,7 +151,7 @@ class HealthChecks:
     def update(
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
     ) -> tuple[list[Problem], list[Problem]]:
-        """Check the cluster at the observed time ``now``. Return the problems that began and ended."""
+        """Check the cluster at the time ``now``. Return the problems that began and ended."""
         self.sidecar, self._updated_at, self.measured, self.probed = sidecar, now, (), None
         try:
             self._trends.update(state, now, sidecar, paged_at=self.ledger.last_fired(_has_own_page, now))
@@ -178,36 +178,38 @@ class HealthChecks:
         return None if state.node.id is None else self._report(state, self.voters(state, now), now)
 
     def voters(self, state: ClusterState, now: float) -> dict[str, Voter]:
-        """Return the standing of each voter as this sidecar sees it, before the vote."""
+        """Return whether the cluster can rely on each voter, as this sidecar sees it before the vote."""
         voter_input = VoterInput.of(state, now)
         return voters_of(voter_input, self.log, self._faults(voter_input))
 
     def signs(self, state: ClusterState, now: float) -> ObservedSigns:
-        """Return the signs of causes that any sidecar observes."""
+        """Return what any sidecar observes about why members fail, such as a failed DNS lookup."""
         return all_signs(VoterInput.of(state, now), self.sidecar, self._trends)
 
     def verdict(self, state: ClusterState, now: float) -> Verdict:
-        """Return what the sidecars together know about the cluster at the observed time ``now``."""
+        """Return what the sidecars together know about the cluster at the time ``now``."""
         voters = self.voters(state, now)
         vote = Vote(state, self._report(state, voters, now), now)
         probes = probed_writes(state, self.sidecar.write_probe, now)
         return judge(state, vote, voters, self.findings, self.ledger, probes=probes)
 
     def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
-        """Return the verdict of the last update, or a new one if that is older than T or an override changed.
+        """Return what the sidecars agree on about the cluster, reusing the last update's result if possible.
 
-        This saves work for callers that need no newer verdict, such as a scrape.
+        A new verdict is computed if an override has changed, or if the last one is older than T (the
+        HeartbeatTimeout, from 0.3 to 1 s). This saves work for callers that need no newer verdict, such as a
+        scrape.
         """
         last, overrides = self._last
         is_recent = last and 0 < now - last.vote.now <= state.thresholds.unit and overrides == state.overrides
         return last if last and is_recent else self.verdict(state, now)
 
     def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
-        """Return the problems of a verdict with their mutes and texts."""
+        """Return the problems that the sidecars agree on, with their texts and whether they are muted."""
         return notices_of(state, self.sidecar, verdict, self.absences, now)
 
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
-        """Return the status of the cluster in one word, with the effect, and the reason for any doubt."""
+        """Return the cluster's status in one word, the effect of its problems, and why it may be unknown."""
         failed = self.errors.keys() - self.sidecar.disabled
         # An election can resolve a page before this sidecar detects that the old leader has failed. So a
         # leader that was elected just after a critical problem does not yet prove that the cluster is well.
@@ -263,7 +265,7 @@ class HealthChecks:
         ]
 
     def _check_input(self, state: ClusterState, now: float) -> CheckInput:
-        """Return the input of the checks at the observed time ``now``."""
+        """Return the input of the checks at the time ``now``."""
         voter_input = VoterInput.of(state, now)
         faults = self._faults(voter_input)
         return CheckInput(
@@ -280,7 +282,10 @@ class HealthChecks:
         )
 
     def _faults(self, voter_input: VoterInput) -> MemberFaults:
-        """Return the faults that lower a voter's standing. Most are problems from the previous update."""
+        """Return the faults that keep the cluster from relying on a voter, such as a full disk.
+
+        Most of them are problems from the previous update.
+        """
 
         def members(check: HealthCheck) -> set[str]:
             keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
@@ -301,7 +306,7 @@ class HealthChecks:
         )
 
     def _enter_verdict(self, inputs: CheckInput) -> tuple[list[Problem], list[Problem]]:
-        """Compute the verdict, and pass it to the meters, the alert series and the ledger.
+        """Compute what the sidecars agree on, and update the write history, alerts and problem records.
 
         Return the problems that have begun to fire, and those that have ended.
         """
@@ -329,8 +334,8 @@ class HealthChecks:
         is_well = is_sure and not verdict.alone and now - self._critical_at >= _JUST_CRITICAL
         self._was_well = is_well and (self._was_well or not _may_page(verdict, notices))
         self.effect = self.status(state, verdict, notices, now).effect
-        # The problem of a disabled check is missing from the notices, but the advice needs it. So it enters
-        # the ledger as muted. Such a problem has no texts, and so causes no event.
+        # The problem of a disabled check is missing from the notifications, but the restart advice needs it.
+        # So it is recorded in the ledger as muted. Such a problem has no texts, and so causes no event.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: problem for problem in notices.problems}
         pending = (*notices.pending, *notices.suspected)
@@ -453,7 +458,8 @@ def _with_texts(problems: Sequence[Problem]) -> list[Problem]:
 def _cut_off_by(state: ClusterState, verdict: Verdict) -> str:
     """Return the name of the check that explains why this sidecar can't judge the cluster.
 
-    The node was removed, is in another cluster, or its sidecar is alone. Empty if the sidecar can judge.
+    The node was removed, is in another cluster, or finds no majority while too few other sidecars report.
+    Empty if the sidecar can judge.
     """
     if state.was_removed:
         return NODE_REMOVED.name

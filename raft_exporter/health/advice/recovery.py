@@ -98,8 +98,8 @@ def plan_recovery(
 ) -> RecoveryPlan[_M]:
     """Plan the recovery of a cluster without the members whose ids are in ``lost``.
 
-    ``blocked`` is whether the verdict has a problem that may stop writes. ``works`` is whether the verdict
-    says that the cluster works, which makes any remedy unnecessary.
+    ``blocked`` is whether the sidecars' agreed verdict has a problem that may stop writes. ``works`` is
+    whether the verdict says that the cluster works, which makes any remedy unnecessary.
     """
     present = [member for member in members if not member.removed]
     gone = [member for member in present if member.id in lost] or _lost_by_default(present)

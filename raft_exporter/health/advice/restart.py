@@ -1,7 +1,7 @@
 """Decides whether a member may be restarted now. This is the answer of ``safe-to-restart``.
 
-A yes needs proof in the verdict that the other voters keep the quorum while the member is away. If the
-sidecar can't tell, the answer is no, with the reasons.
+A yes needs proof in the sidecars' agreed verdict that the other voters keep the quorum while the member is
+away. If the sidecar can't tell, the answer is no, with the reasons.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ _NO_RESERVATION: Final = (
 
 
 class RestartAdvice(Struct, frozen=True):
-    """Whether a member may be restarted now, and the reasons if not."""
+    """Whether a member may be restarted now without endangering the quorum, and the reasons if not."""
 
     id: str
     name: str
@@ -53,20 +53,29 @@ class RestartAdvice(Struct, frozen=True):
     That follows from how fast the log grows. Null: there is no limit at present.
     """
     urgent: str = ""
-    """The first step if the member must restart before all others, as a leader that blocks the writes."""
+    """What to do if this member must restart before all others, such as a leader that blocks writes.
+
+    Empty if its restart is not urgent.
+    """
     reserved: bool | None = None
-    """Whether most sidecars have reserved the next restart for this member. Null if reports are off."""
+    """Whether most sidecars have reserved the next restart for this member.
+
+    Null if the sidecars are configured to exchange no reports.
+    """
     not_reserved: str = ""
     """Why the restart is not reserved for this member. Empty if it is."""
     address: str = ""
     unchecked: str = ""
-    """What a safe restart assumes without proof, because reports are off or there are no ports to probe."""
+    """What the answer "safe" assumes without proof, such as that the other voters can reach each other.
+
+    It is set only if the sidecars exchange no reports, or if the Raft addresses have no ports to probe.
+    """
 
 
 def restart_advice(
     state: ClusterState, health: HealthChecks, peer: str, now: float, verdict: Verdict | None = None
 ) -> RestartAdvice:
-    """Return whether the member ``peer`` may be restarted at the observed time ``now``."""
+    """Return whether the member ``peer`` may be restarted at the time ``now``."""
     return _Restart(state, health, verdict or health.verdict(state, now), peer, now).advice()
 
 
@@ -238,20 +247,20 @@ class _Restart:
         if voter is not None:
             is_lost = member.is_voter and voter.standing is Standing.LOST
             return is_lost and voter.absence is Absence.CATCHING_UP
-        # A non-voter has no standing, so its state decides. A main loop is silent while it restores a
-        # snapshot.
+        # A non-voter is not in the verdict's list of voters, so its detected state decides. A silent main
+        # loop counts as catching up, because it is silent while it restores a snapshot.
         reason = member.detected.reason
         if reason is Reason.INSTALLING_SNAPSHOT:
             return True
         return self.peer in self.health.log.returning and reason is Reason.MAIN_LOOP_SILENT
 
     def _is_unused(self) -> bool:
-        """Return whether ``peer`` is proven to be lost already, so that its restart can't harm the quorum."""
+        """Return whether ``peer`` is proven to be out of action, so its restart can't harm the quorum."""
         voter, vote = self.verdict.voters[self.peer], self.verdict.vote
         if voter.standing is not Standing.LOST or voter.absence is Absence.RECOVERING:
             return False
         if vote.is_down(self.peer):
-            return True  # its own sidecar confirms that
+            return True  # the member's own sidecar confirms that it is down
         # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
         if self.verdict.inferred_writes is None:
             return False
@@ -328,8 +337,8 @@ class _Restart:
         connected.
         """
         state, health, verdict = self.state, self.health, self.verdict
-        # While writes are blocked, there are no new entries, so an unknown lag is no reason to refuse the
-        # restart.
+        # While writes are blocked, there are no new entries. So it is no reason to refuse the restart that
+        # the sidecar can't tell how far a voter's log is behind.
         without_log = [
             voter
             for voter in counting
@@ -349,7 +358,10 @@ class _Restart:
             )
 
     def _are_connected(self, voters: Sequence[str], quorum: int) -> bool:
-        """Return whether the sidecar of one of these voters knows the standing of a quorum of them."""
+        """Return whether the reports show that a quorum of these voters can reach each other.
+
+        They do if the sidecar of one of these voters knows for a quorum of them whether they work.
+        """
         return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
 
     def _unchecked_links(self) -> str:
@@ -407,7 +419,8 @@ def _forbids_other_restarts(problem: Problem) -> bool:
     """Return whether only the members that a problem is about may restart while it lasts."""
     if problem.restart is Restart.NO_OTHER:
         return True
-    # An unverified problem no longer claims that writes are blocked, but they still may be.
+    # No sidecar can tell whether an unverified problem has ended. Such a problem does not claim that writes
+    # are blocked, but they still may be.
     if problem.phase is Phase.UNVERIFIED:
         return bool(problem.check.blocks_writes(problem.cause))
     return bool(problem.blocks_writes)

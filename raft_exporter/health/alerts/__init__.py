@@ -1,4 +1,4 @@
-"""Turns the verdict into what people get: pages, tickets, and the status of the cluster.
+"""Turns the sidecars' agreed verdict into what people get: pages, tickets, and the cluster's status.
 
 ``notifications`` adds mutes, waits and texts to the problems. ``prometheus_series`` decides which of them are
 exported as alerts, and for how long. ``status`` and ``effect`` sum up the cluster in one word.

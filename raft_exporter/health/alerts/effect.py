@@ -18,7 +18,7 @@ from raft_exporter.health.verdict.verdict import Verdict
 
 
 class Effect(StrEnum):
-    """The effect of all problems together."""
+    """What all problems together mean for the cluster, in one word, such as ``writes_blocked``."""
 
     WRITES_BLOCKED = "writes_blocked"
     AT_RISK = "at_risk"
@@ -69,7 +69,8 @@ def _of_problem(problem: Problem, verdict: Verdict, in_maintenance: Set[str]) ->
     is_planned = problem.muted and bool(in_maintenance) and set(problem.members) <= in_maintenance
     if (problem.waits_for or is_planned) and not problem.abandoned:
         return Effect.RESTARTING
-    # A voter with an override raises no ``quorum_at_risk``, but the risk is the same.
+    # An override keeps a missing voter from raising ``quorum_at_risk``. But the cluster is still at risk if
+    # it has no failure tolerance left.
     has_no_spare = verdict.quorum is not None and verdict.quorum.failure_tolerance == 0
     is_muted_risk = problem.muted and problem.peer in verdict.missing and has_no_spare
     is_risk = problem.check.severity is Severity.CRITICAL or is_muted_risk

@@ -43,11 +43,17 @@ AFTER_TICKET: Final = {
     quorum.QUORUM_LOST.name: f"Start any voter that is down. {{unseal_too}} {quorum.LAST_RESORT}",
     leader.NO_LEADER.name: leader.NO_LEADER.step,
 }
-"""The pages that can take over a ticket's step, by check, each with the sentences that follow that step."""
+"""The critical checks whose notification can take over the advice of a ticket that explains them.
+
+The value for each check is the sentences that are added after that advice.
+"""
 
 
 def explaining_ticket(page: Problem, problems: Iterable[Problem]) -> Problem | None:
-    """Return the ticket whose cause and first step a page takes over, if there is one."""
+    """Return the ticket that explains a critical problem (``page``) better than it does itself, or None.
+
+    The page then takes over that ticket's cause, and its advice on what to do first.
+    """
     if page.check.name not in AFTER_TICKET or page.abandoned or page.phase is Phase.UNVERIFIED:
         return None
     tickets = (each for each in problems if _is_about(each, page) and _knows_more(each, page))
@@ -64,8 +70,9 @@ def _is_about(ticket: Problem, page: Problem) -> bool:
 
 
 def _knows_more(ticket: Problem, page: Problem) -> bool:
-    """Return whether a ticket has a more useful cause or step than the page."""
-    # No other step helps until the disk has free space.
+    """Return whether a ticket has a more useful cause or advice than the critical problem ``page``."""
+    # A ticket about a full disk wins unless the page already names that cause, because no other advice helps
+    # until the disk has free space.
     if ticket.check is node.DISK_FULL:
         return page.cause is None or page.cause.name != causes.FULL_DISK.name
     if page.cause and page.cause.name not in _VAGUE:

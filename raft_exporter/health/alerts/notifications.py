@@ -42,7 +42,10 @@ _MAY_BE_BLOCKED: Final = "Writes may be blocked."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
-"""The length in characters above which a step gets no further sentence, because it must fit two labels."""
+"""The length in characters above which the advice in an alert gets no further sentence.
+
+The advice is exported in two labels of limited length, and must fit into them.
+"""
 _FROM_PROBES: Final = {NODE_ISOLATED, PEER_OFFLINE, QUORUM_AT_RISK, QUORUM_LOST, NO_LEADER, WRITES_UNKNOWN}
 """The checks whose findings are wrong if the sidecar can't reach any Raft port."""
 _RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
@@ -53,7 +56,9 @@ _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
 
 
 class Notices(Struct, frozen=True):
-    """The problems of a verdict, with their texts, mutes and waits.
+    """The problems on which the sidecars agree, prepared for notifications.
+
+    Each has its texts, whether it is muted, and how long it still waits for a restart.
 
     The problems of disabled checks are left out, except for those that affect writes, which are only muted.
     """
@@ -66,7 +71,10 @@ class Notices(Struct, frozen=True):
 def notices_of(
     state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, absences: Absences, now: float
 ) -> Notices:
-    """Return the problems of a verdict with their texts, mutes and waits, at the observed time ``now``."""
+    """Return the problems of the sidecars' verdict, prepared for notifications at the time ``now``.
+
+    Each gets its texts, whether it is muted, and how long it still waits for a restart.
+    """
     overrides = all_overrides(state, now)
     all_problems = [problem.present for problem in (*verdict.problems, *verdict.pending, *verdict.suspected)]
     silent = state.members.keys() - verdict.vote.fresh.keys()
@@ -137,10 +145,11 @@ def worded(
     others: Iterable[Problem] = (),
     silent: Set[str] = frozenset(),
 ) -> Problem:
-    """Return a problem with its name, title, summary, text and first step filled in.
+    """Return a problem with its name, title, summary, text and advice (``step``) filled in.
 
     A page can take over the advice of a ticket among the ``others``. ``silent`` are the members whose
-    sidecars do not report. The text of an unverified problem names those sidecars.
+    sidecars do not report. If no sidecar can tell whether the problem has ended, its text names those
+    sidecars.
     """
 
     def about(subject: Problem) -> TemplateContext:
@@ -224,7 +233,7 @@ def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
 
 
 def _why_unverified(problem: Problem, state: ClusterState, silent: Set[str]) -> tuple[str, str]:
-    """Return a sentence that says why a problem is unverified, and the first words of its step."""
+    """Return why no sidecar can tell whether a problem has ended, and the first words of the advice."""
     if problem.cant_tell in _CANT_TELL:
         own = own_name(state)
         return (
@@ -266,7 +275,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
 
 def if_no_writes(verdict: Verdict) -> str:
-    """Return the sentence about writes for a verdict that does not prove that they work.
+    """Return a notification's sentence about writes, if the sidecars have no proof that writes work.
 
     It says that no writes are possible only if a problem shows that. Otherwise, the leader may still accept
     the writes that reach it directly.
@@ -291,9 +300,10 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
 
 
 def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:
-    """Return the outage that a sidecar suspects while it is alone, for the top of the views. None if none.
+    """Return the outage that this sidecar suspects, but that too few other sidecars confirm, or None.
 
-    The problem has the members and the step of the page, and says that no other sidecar confirms it.
+    The status page and the commands show it first. It has the members and the advice of the page, and says
+    that no other sidecar confirms it.
     """
     outage = next((each for each in notices.suspected if each.check.meaning.claims_no_majority), None)
     candidates = (*notices.problems, *notices.pending)
@@ -307,8 +317,8 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
     """Return whether overrides mute a problem. ``overridden`` are the members whose overrides apply to it.
 
     A problem about a member needs an override of that member. A problem about missing voters needs an
-    override of each of them. An unverified problem that only one sidecar can detect is also muted by an
-    override of that sidecar's member.
+    override of each of them. If only one sidecar can detect a problem, and no sidecar can tell whether it has
+    ended, an override of that sidecar's member mutes it too.
     """
     if (
         problem.phase is Phase.UNVERIFIED
@@ -338,7 +348,7 @@ def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
 
 
 def _as_suspicion(problem: Problem) -> Problem:
-    """Return a suspected problem with texts that claim no more than this one sidecar knows."""
+    """Return a problem that no other sidecar confirms, with texts that claim only what this one knows."""
     # The summary enters the event log even if other sidecars see a leader. So the summary says only that this
     # sidecar sees none.
     if problem.check is WRITES_UNKNOWN:

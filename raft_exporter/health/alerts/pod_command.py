@@ -1,7 +1,7 @@
-"""The one ``kubectl`` command at the end of a first step, if the servers run in pods.
+"""The one ``kubectl`` command at the end of an alert's advice, if the servers run in pods.
 
 ``config/profiles.yml`` has the words for pods. This module chooses the command that shows the cause, or that
-does what the step says. It needs no access to the Kubernetes API: the sidecar knows its own namespace, and
+does what the advice says. It needs no access to the Kubernetes API: the sidecar knows its own namespace, and
 each member's host name is the name of its pod.
 """
 
@@ -47,14 +47,14 @@ _SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.n
 _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 """A valid name of a pod or a namespace. It needs no quotes in a shell."""
 _STEP_LENGTH: Final = 336
-"""The length in characters up to which a step always fits into its two labels.
+"""The length in characters up to which an alert's advice always fits into the two labels that carry it.
 
-The step is split between words, so a long name at the split can leave part of the first label unused.
+The text is split between words, so a long name at the split can leave part of the first label unused.
 """
 
 
 def with_pod_command(step: str, problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> str:
-    """Return a first step with the ``kubectl`` command for the problem's pod added at its end.
+    """Return an alert's advice (``step``) with the ``kubectl`` command for the problem's pod at its end.
 
     If the result could be too long for the labels, which would cut off the command, the command comes first.
     Outside of a pod, the step is returned unchanged.

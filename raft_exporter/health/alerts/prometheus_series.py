@@ -55,11 +55,15 @@ LABEL_LENGTH: Final = 200
 A value above the limit of a scrape job makes the whole scrape fail.
 """
 LAST_STEP: Final = "Run raft-exporter health on a host of the cluster to see the present state."
-"""The step in an alert whose problem has ended. The dashboards recognize such an alert by this text."""
+"""The advice in an alert whose problem has ended. The dashboards recognize such an alert by this text."""
 
 
 class AlertSeries(NamedTuple):
-    """One series of ``raft_cluster_alert``, which exports one problem. All times are observed times."""
+    """One series of ``raft_cluster_alert``, which exports one problem.
+
+    The series can outlast its problem, and is then "held". All times are seconds of the sidecar's monotonic
+    clock.
+    """
 
     problem: Problem
     weight: Weight
@@ -67,7 +71,7 @@ class AlertSeries(NamedTuple):
     since: float
     """When the sidecar began to export the series."""
     fired_at: float
-    """When the problem last fired. While the series is only held, this time does not advance."""
+    """When the problem last fired. The time stands still while the series outlasts its problem."""
     held_until: float = NEVER
     """When the sidecar stops exporting the series, unless the problem is still firing then."""
     inhibited_at: float = NEVER
@@ -92,12 +96,16 @@ class AlertSeries(NamedTuple):
 
     @property
     def has_ended(self) -> bool:
-        """Whether the problem has ended, so that the series is only being held."""
+        """Whether the problem has ended, although its series is still exported."""
         return self.problem.phase is Phase.RESOLVED
 
     @property
     def is_suspicion(self) -> bool:
-        """Whether the series comes from a sidecar that was alone, so that another sidecar can overrule it."""
+        """Whether the series is only a suspicion, which a better informed sidecar can overrule.
+
+        That is so if this sidecar found no working majority, and too few other sidecars reported to confirm
+        that.
+        """
         return self.weight.level < Witness.STARTING
 
     @property
@@ -134,10 +142,11 @@ class ExportedAlerts:
         self._blind_at: float | None = None
         """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
         self._missed: Set[Key] = set()
-        """The inhibiting alerts that other sidecars raised while this one was blind, and that still fire.
+        """The inhibiting alerts that other sidecars raised while this one could not judge the cluster.
 
-        An alert that begins after the blind time needs no entry, because this sidecar either raises that
-        alert too, or overrules it.
+        That was while it was starting, or lacked the reports of most voters. Only alerts that still fire are
+        listed. An alert that begins later needs no entry, because this sidecar either raises that alert too,
+        or overrules it.
         """
 
     def update(
@@ -150,7 +159,7 @@ class ExportedAlerts:
         others: Set[Key],
         departed: Sequence[tuple[str, ...]] = (),
     ) -> None:
-        """Start, continue, hold or end each series, according to the problems in ``notices``.
+        """Start, continue or end each alert series, according to the present problems in ``notices``.
 
         ``witness`` is how much this sidecar knows. ``lost`` is the lost quorum that it suspects if its node
         is isolated. ``others`` are the inhibiting alerts in the reports (see :meth:`inhibiting`), and
@@ -162,8 +171,8 @@ class ExportedAlerts:
         self._muted_at = {key: at for key, at in self._muted_at.items() if now - at < QUIET_AFTER_MUTE}
         relayed = (problem.key for problem in notices.problems if _awaits_details(problem, notices))
         self._relayed_since = {key: self._relayed_since.get(key, now) for key in relayed}
-        # First treat each series that is still held as ended. The loop then revives those whose problem goes
-        # on.
+        # First mark each series that may outlast its problem as ended. The loop below then revives those
+        # whose problem goes on.
         kept = {key: _ended(series) for key, series in self.series.items() if _is_held(series, witness, now)}
         for problem, level in _levels(notices, witness, lost):
             if problem.muted:
@@ -172,8 +181,8 @@ class ExportedAlerts:
                 self._muted_at[problem.key] = now
             elif series := self._series(problem, level, departed, now):
                 kept[problem.key] = series
-        # Drop the consequences that have not notified yet. Then note which of the other alerts are inhibited,
-        # because that decides for how long they are held.
+        # Drop the new series that are only consequences of another one. Then note which of the other alerts
+        # are inhibited, because that decides for how long they are exported after their problem has ended.
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.inhibiting(now), *self._missed}
         present = {key: _with_inhibition(series, firing, now) for key, series in present.items()}
@@ -199,7 +208,10 @@ class ExportedAlerts:
         self.series = {key: self._with_texts(each, inputs, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
-        """Return whether this sidecar was alone and suspected an outage within ``OUTAGE_HELD`` seconds."""
+        """Return whether this sidecar has lately suspected an outage that too few others confirmed.
+
+        "Lately" means within the last ``OUTAGE_HELD`` seconds.
+        """
         suspicions = (each for each in self.series.values() if each.is_suspicion)
         return any(now - each.fired_at < OUTAGE_HELD for each in suspicions)
 
@@ -237,7 +249,8 @@ class ExportedAlerts:
         if series.inhibited_at == inputs.now:
             text = problem.text.removesuffix(if_no_writes(verdict)).strip()
             return series._replace(problem=replace(problem, text=text), resolution="")
-        # The test alert is not held after its end, so it needs its resolution from the start.
+        # The series of the test alert ends at once with the test, so it needs the text for its resolved
+        # notification from the start.
         if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
         resolution = self.resolutions.of(problem, inputs, verdict) if series.has_ended else ""
@@ -260,8 +273,9 @@ class ExportedAlerts:
     ) -> AlertSeries | None:
         """Return the new or continued series of a problem that is not muted. None if it does not get one.
 
-        ``level`` is the whole part of the weight. An existing series goes on with its labels, unless the
-        problem names a further missing voter: that starts a new alert.
+        ``level`` says how much this sidecar knows, and is the whole part of the series' value. An existing
+        series goes on with its labels, unless the problem names a further missing voter: that starts a new
+        alert.
         """
         weight = Weight(level, TextRank.of(problem))
         earlier = self.series.get(problem.key)
@@ -275,7 +289,8 @@ class ExportedAlerts:
             return earlier._replace(
                 problem=_with_labels_of(earlier.problem, problem), weight=weight, fired_at=now
             )
-        # A new alert waits while another sidecar can export it with more details, and just after a mute.
+        # A new alert does not start while another sidecar may still export it first with more details, or
+        # just after its mute has ended.
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= WAIT_FOR_DETAILS
         if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
@@ -296,8 +311,8 @@ def _with_inhibition(series: AlertSeries, firing: Set[Key], now: float) -> Alert
 def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -> Problem:
     """Return a ``quorum_at_risk`` with the label ``missing`` that the other sidecars already export.
 
-    A new sidecar knows only the seats that are still vacant. For example, n2 and n3 have left, and n2 has
-    been replaced. With only n3 in its label, the alert would be a new one, and would page again.
+    A new sidecar knows only the departed voters that are not replaced yet. For example, n2 and n3 have left,
+    and n2 has been replaced. With only n3 in its label, the alert would be a new one, and would page again.
 
     ``departed`` has the ids in the label of each sidecar. Other problems are returned unchanged.
     """
@@ -308,10 +323,10 @@ def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -
 
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
-    """Return a series with ``doubted_at`` set to ``now``, unless the verdict proves that writes work.
+    """Return a series that records ``now`` as a time at which writes may fail, unless they provably work.
 
-    The doubt ends ``OUTAGE_HELD`` seconds after the problem at the latest, because some set-ups can never
-    prove that writes work.
+    The time goes into ``doubted_at``. It stops advancing ``OUTAGE_HELD`` seconds after the problem at the
+    latest, because some set-ups can never prove that writes work.
     """
     is_open = not verdict.writes and now - series.fired_at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
@@ -320,7 +335,7 @@ def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSerie
 def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices: Notices) -> float:
     """Return until when a series is exported if its problem does not fire again.
 
-    - If its check is not held, it ends with its problem.
+    - If its check has ``is_held=False``, it ends with its problem.
     - If Alertmanager has not sent it, it ends with its problem too, or it would be sent after the repair.
       :func:`_inhibited_ticket_held_until` has one exception.
     - An alert that is not about writes stays for ``HELD``, plus the ``held_longer`` of its check.
@@ -347,7 +362,9 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
 
 
 def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
-    """Return until when an inhibited ticket is held, if it inhibits other alerts itself. Else ``NEVER``.
+    """Return until when an inhibited ticket outlasts its problem, if it inhibits other alerts itself.
+
+    For any other alert, the result is ``NEVER``.
 
     For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. RaftExporterDown
     needs 30 s to end, so RaftPeerOffline stays for up to 30 s after the repair. But RaftPeerOffline must also
@@ -414,8 +431,9 @@ def _with_labels_of(first: Problem, problem: Problem) -> Problem:
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     """Return whether a series is still exported even if its problem has ended.
 
-    A sidecar that is alone, or whose node is not a member, can't tell whether a problem of the cluster has
-    ended. It holds only its suspicions, and the alerts about its own node.
+    A sidecar can't tell whether a problem of the cluster has ended if its node is not a member, or if it
+    finds no majority and lacks the other sidecars' reports. It then keeps only its suspicions, and the alerts
+    about its own node.
     """
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
     return (can_judge or series.is_suspicion) and now < series.held_until
@@ -424,7 +442,8 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
 def _ended(series: AlertSeries) -> AlertSeries:
     """Return a series as it is exported after its problem has ended.
 
-    It keeps its title, because its alert still fires. Its step becomes ``LAST_STEP``, and its weight drops.
+    It keeps its title, because its alert still fires. Its advice becomes ``LAST_STEP``. Its value drops, so
+    that the text of a sidecar that still has the problem wins.
     """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
     problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
@@ -432,15 +451,15 @@ def _ended(series: AlertSeries) -> AlertSeries:
 
 
 def _if_it_persists(problem: Problem) -> str:
-    """Return the text for the held alert of an outage: the beginning of its step, in case writes still fail.
+    """Return the text for an outage's alert that is still exported after the outage has ended.
 
-    If an outage comes and goes, its only page can be sent during a pause, with the text of the held series.
-    So that text must still say what to do. It has as many whole sentences as fit into one label. For other
-    problems, the text is empty.
+    It is the beginning of the advice, in case writes still fail. If an outage comes and goes, its only page
+    can be sent during a pause, with this text. So the text must still say what to do. It has as many whole
+    sentences as fit into one label. For other problems, the text is empty.
     """
     if not problem.check.is_about_writes:
         return ""
-    # The step of an unverified problem already has a condition of its own.
+    # If no sidecar can tell whether the problem has ended, its advice already begins with a condition.
     condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "
     sentences, end, _ = f"{condition}{problem.step} "[:LABEL_LENGTH].rpartition(". ")
     return f"{sentences}{end}".strip()
@@ -450,8 +469,9 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
     """Return whether a series is dropped because it is a consequence of another one, which notifies instead.
 
     A consequence that began at least ``GROUP_WAIT`` before the main series stays: it has notified, and
-    dropping it would report it as resolved. The consequence also stays if the main series has a lower witness
-    level. The rules could then reject the main series, and neither series would notify.
+    dropping it would report it as resolved. The consequence also stays if the main series has a lower level,
+    which says how much the sidecar knows. The rules could then reject the main series, and neither series
+    would notify.
     """
     part = series[key]
     return any(
@@ -463,7 +483,9 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
 
 
 def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterator[tuple[Problem, Witness]]:
-    """Yield each problem that may be exported, with the witness level that is the whole part of its weight.
+    """Yield each problem that may be exported, with the level that says how much this sidecar knows.
+
+    The level is the whole part of the series' value.
 
     Usually, that is this sidecar's own level. Two kinds of agreed problems get the highest level at any
     sidecar: those that need no vote, and a lost quorum or missing leader, which the verdict has already

@@ -55,15 +55,18 @@ class Repairs:
         """
 
     def update(self, verdict: Verdict, ended: Iterable[Key], now: float) -> None:
-        """Look for a repair in a verdict. ``ended`` are the problems that have ended lately at this sidecar.
+        """Record a repair if the sidecars' verdict shows one.
+
+        ``ended`` are the problems that have ended lately at this sidecar.
 
         A new problem does not undo a repair, because the old samples would then raise their alerts again.
         """
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
         has_ended = any(name in INHIBITING for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
-        # A sidecar that is alone drops its own series, so the rules need the old samples of the silent
-        # sidecars again. Forget the repairs, because they make the rules ignore those samples.
+        # A sidecar that finds no majority and lacks the others' reports drops its own series, so the rules
+        # need the old samples of the silent sidecars again. Forget the repairs, because they make the rules
+        # ignore those samples.
         if verdict.alone:
             self._seen_at = dict.fromkeys(Repair, NEVER)
         elif has_ended and verdict.writes:

@@ -24,7 +24,7 @@ from raft_exporter.health.verdict.write_meter import Measurement
 from raft_exporter.health.voters.standing import Standing
 
 ALL_WELL: Final = "All voters work."
-"""The last sentence of a resolution if no voter is missing.
+"""The last sentence of a resolved notification if no voter is missing.
 
 The example template for Slack is green only if the text has this sentence.
 """
@@ -105,7 +105,7 @@ class Resolutions:
         return None if self.outage_start is None else max(now - self.outage_start, 0.0)
 
     def of(self, problem: Problem, inputs: CheckInput, verdict: Verdict) -> str:
-        """Return the resolution text for a problem that has ended. Empty without evidence of a repair."""
+        """Return the text of the resolved notification for a problem. Empty without evidence of a repair."""
         check = problem.check
         # While writes are not known to work, only an alert about writes gets a text. Any other alert may be
         # about to be inhibited. Its resolved notification is then sent much later, when the text is out of
@@ -142,7 +142,10 @@ class Resolutions:
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:
-    """Return whether a problem has really ended: it is not in the verdict, and a sidecar's ballot is passing.
+    """Return whether a problem has really ended.
+
+    It has if the sidecars do not agree on it any more, and one that would detect it reports that it does not
+    exist.
 
     The end of its series does not prove that. A series also ends when the only sidecar with the problem
     stops, and while the problem waits for a restart.

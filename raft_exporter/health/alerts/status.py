@@ -39,7 +39,7 @@ ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
 _ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
-"""The hint of a new sidecar that has no addresses of the others, although they ask it for a report."""
+"""Advice for a new sidecar that the other sidecars ask for reports, but that lacks their addresses."""
 _NEW_SIDECAR: Final = 30.0
 """Seconds that sidecars need after a joint restart to come back, and to find an open problem again."""
 
@@ -62,10 +62,10 @@ class Doubt(NamedTuple):
 
 
 class HealthStatus(NamedTuple):
-    """The status in one word, the reason for any doubt, and the effect.
+    """The cluster's status in one word, why it may be unknown, and the effect of all problems.
 
     ``word`` is the first of these that applies: ``critical``; ``unknown`` if the sidecar can't tell whether
-    writes work; ``warning``; ``unknown`` if it has any other doubt; ``ok``.
+    writes work; ``warning``; ``unknown`` if it lacks any other proof that the cluster is healthy; ``ok``.
     """
 
     word: str
@@ -170,9 +170,9 @@ def _doubts_about_writes(
 
 
 def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
-    """Return the doubt of a sidecar whose node the cluster has removed.
+    """Return why a sidecar can't judge the cluster: the cluster has removed its node.
 
-    If the server itself reports its removal, it can't return with its data, and the text adds the step for
+    If the server itself reports its removal, it can't return with its data, and the text adds the advice for
     that.
     """
     if sidecar.node_failure != KNOWS_REMOVAL.name:
@@ -182,9 +182,9 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 
 
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
-    """Return the doubt of a sidecar that does not know the members of its cluster, with the likely reason.
+    """Return why the status is unknown at a sidecar that does not know the members of its cluster.
 
-    If this sidecar's server is sealed, all other servers may be sealed too. The doubt then has the text of
+    If this sidecar's server is sealed, all other servers may be sealed too. The result then has the text of
     the page about sealed servers. Only Prometheus or the other sidecars can confirm that page.
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
@@ -204,9 +204,9 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
 
 
 def _has_all_possible_proof(state: ClusterState, verdict: Verdict, now: float) -> bool:
-    """Return whether a quorum takes part, in a set-up that never shows a leader, such as probes alone.
+    """Return whether a quorum of voters works, in a set-up that never shows a leader, such as probes alone.
 
-    Such a set-up can never prove more, so the unknown leader is no reason for a doubt.
+    Such a set-up can never prove more, so the unknown leader does not make the status unknown.
     """
     shows_leader = state.node.leader_reported_at > NEVER or state.role(now) is not Role.UNKNOWN
     if shows_leader or verdict.has_leader is not None or state.is_api_down or verdict.quorum is None:
@@ -224,12 +224,12 @@ def _other_doubts(
     failed_checks: Collection[str],
     was_well: bool,
 ) -> Iterator[Doubt]:
-    """Yield the doubts that are not about writes, but still keep the status from being ``ok``."""
+    """Yield the reasons, other than about writes, why the sidecar can't call the cluster ``ok``."""
     if failed_checks:
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
     yield from _unknown_voters(state, verdict, notices)
     # If the sidecar has not seen the cluster healthy, it does not know how old a pending problem is. That
-    # problem may have paged long ago, so it is a reason for doubt.
+    # problem may have paged long ago, so the status must not be ``ok``.
     if not was_well:
         yield from (
             _doubt(problem) for problem in notices.pending if problem.pages or problem.check is NODE_ISOLATED
@@ -257,9 +257,9 @@ def _unknown_voters(state: ClusterState, verdict: Verdict, notices: Notices) -> 
 
 
 def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
-    """Yield a doubt if a voter's sidecar does not report, and all sidecars that do report have just started.
+    """Yield why the status is unknown if a voter's sidecar is silent, and all others have just started.
 
-    The new sidecars have forgotten any problem that the missing one had found.
+    The new sidecars have forgotten any problem that the silent one had found.
     """
     reports = verdict.vote.recent
     voters = (member.server.id for member in state.members.voters if member.has_sidecar)
@@ -273,7 +273,7 @@ def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
 
 
 def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Iterator[Doubt]:
-    """Yield a doubt for each voter that uses up the failure tolerance, although no check fails for it."""
+    """Yield why the status is unknown if a voter uses up the failure tolerance, but no check fails."""
     if verdict.quorum and verdict.quorum.failure_tolerance == 0:
         for peer, voter in verdict.voters.items():
             if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
@@ -281,7 +281,10 @@ def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Ite
 
 
 def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Doubt]:
-    """Yield a doubt if too few voters remain to tolerate a failure. The checks report that only later."""
+    """Yield why the status is not ``ok`` if too few voters remain to tolerate a failure.
+
+    The health checks report that only later.
+    """
     voters, expected = len(state.members.voters), state.roster.size
     if voters < FAULT_TOLERANT <= expected and VOTERS_MISSING.name not in sidecar.disabled:
         yield Doubt(
@@ -290,9 +293,9 @@ def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Dou
 
 
 def _unknown_failures(state: ClusterState, now: float) -> Iterator[Doubt]:
-    """Yield a doubt for each failed voter that was removed before this sidecar started.
+    """Yield why the status is unknown if a failed voter was removed before this sidecar started.
 
-    The sidecar knows only the vacant seat, and can't see the state of that server.
+    The sidecar knows only that this voter is not replaced yet, and can't see the state of that server.
     """
     for peer, seat in state.roster.vacancies.items():
         if seat.failed and peer not in state.members and peer not in state.muted(now):

@@ -21,19 +21,26 @@ from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.problems.problem import Problem
 
 OUTVOTED: Final = 0.5
-"""The whole value for a problem that the other sidecars do not confirm. It has no level and no text.
+"""The value of an alert series for a problem that the other sidecars do not confirm.
 
-It does not raise the alert of its check, but only RaftReportersDisagree.
+It does not raise the alert of its check, but only RaftReportersDisagree. Unlike other values, it does not
+encode how much the sidecar knows, or how good its text is.
 """
 
 
 class TextRank(Enum):
-    """The fraction in a weight. Among the sidecars at one level, the text with the highest rank wins."""
+    """How good a sidecar's text about a problem is: the fraction in the value of its alert series.
+
+    Among the sidecars that know equally much, the rules take the text with the highest rank.
+    """
 
     ENDED = 0.05
-    """The problem has ended. Any sidecar that still has the problem wins."""
+    """The problem has ended. The text of any sidecar that still has the problem ranks higher."""
     REPAIRED = 0.06
-    """The problem has ended, and this sidecar has since seen that writes work. That is the newer news."""
+    """The problem has ended, and this sidecar has since seen that writes work.
+
+    This ranks above ``ENDED``, because it is the more recent information.
+    """
     REPORTED = 0.1
     """The sidecar knows the problem only from the reports of the other sidecars."""
     REPORTED_WITH_CAUSE = 0.2
@@ -50,7 +57,7 @@ class TextRank(Enum):
 
 
 class Weight(NamedTuple):
-    """The two parts of the value of a series."""
+    """The two parts of an alert series' value: how much the sidecar knows, and how good its text is."""
 
     level: Witness
     text_rank: TextRank

@@ -24,9 +24,15 @@ class Witness(IntEnum):
     STARTING = 2
     """The sidecar is starting, does not know the members, or has no proof that the cluster works."""
     FEW_REPORTS = 3
-    """The sidecar can judge the cluster, but has credible reports from only a minority of the voters."""
+    """The sidecar can judge the cluster, but has usable reports from only a minority of the voters.
+
+    A report is usable if it is recent, and not from an isolated node.
+    """
     MOST_REPORTS = 4
-    """The sidecar has credible reports from a majority of the voters, its own included."""
+    """The sidecar has recent reports from a majority of the voters, its own included.
+
+    Reports from isolated nodes do not count.
+    """
 
 
 def witness_of(state: ClusterState, verdict: Verdict, *, started: bool, has_suspected: bool) -> Witness:

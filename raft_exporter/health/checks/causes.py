@@ -20,7 +20,7 @@ from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
 SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
-"""The step if the cause is unknown."""
+"""The advice in an alert if the cause of the problem is unknown."""
 _SEE_LOGS: Final = "Run raft-exporter doctor on {member} and on the leader to see their logs."
 KEEP_DATA: Final = "Do not remove members or delete data."
 ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
@@ -110,7 +110,10 @@ OF_API_CERTIFICATE: Final = {
     )
     for sign in signs_of(Failure.INVALID_CERTIFICATE)
 }
-"""The cause for each sign of an invalid certificate, if only the API uses that certificate, and not Raft."""
+"""The causes for an invalid certificate that only the API uses, and not Raft.
+
+The key is the observation (``Sign``) that shows what is wrong, such as an expired certificate.
+"""
 REPLACED: Final = Cause(
     "replaced",
     "Check whether {one} is gone for good. If so, {remove_peer}. Otherwise, start it.",
@@ -180,7 +183,10 @@ CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
 """The causes of a member that is back but still behind. :func:`why_behind` chooses one."""
 
 OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values(), NO_POD)
-"""The causes that a sign shows directly. :func:`observed` returns one of them."""
+"""The causes that a sidecar observes directly, such as a failed DNS lookup.
+
+:func:`observed` returns one of them.
+"""
 
 OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
@@ -199,15 +205,15 @@ _BY_REASON: Final = {
 
 
 def of_failure(failure: Failure) -> tuple[Cause, ...]:
-    """Return the causes of all signs of one kind of failure, such as an invalid certificate.
+    """Return the directly observed causes of one kind of failure, such as an invalid certificate.
 
-    Decisions should use this instead of naming single causes. A new sign of that kind is then treated alike.
+    Decisions should use this instead of naming single causes. A new cause of that kind is then treated alike.
     """
     return tuple(BY_SIGN[sign] for sign in signs_of(failure))
 
 
 def observed(inputs: CheckInput, peer: str) -> Cause | None:
-    """Return the cause that a sign about this member shows. The sign can come from any sidecar."""
+    """Return the cause that any sidecar directly observes at this member, such as a failed DNS lookup."""
     sign = next((sign for sign in BY_SIGN if (peer, sign) in inputs.signs), None)
     if sign is None:
         return None
@@ -342,7 +348,7 @@ def why_behind(inputs: CheckInput, peer: str) -> Cause | None:
     if back_for <= CATCH_UP_TIME:
         return SNAPSHOT
     # If the member's log has grown since its return, the member has completed a snapshot transfer. It is
-    # still behind, so it is probably in a loop of transfers.
+    # still behind, so it probably needs one snapshot after another.
     if member.log_grew_after > inputs.now - back_for:
         return SNAPSHOT_LOOP
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND

@@ -76,7 +76,7 @@ class Restart(Enum):
 
 @dataclass(frozen=True)
 class CheckInput:
-    """The input of one evaluation of all checks, at the observed time ``now``."""
+    """The input of one evaluation of all checks, at the time ``now``."""
 
     state: ClusterState
     now: float
@@ -85,12 +85,12 @@ class CheckInput:
     sidecar: SidecarStatus
     trends: Trends
     voters: Mapping[str, Voter]
-    """The standing of each voter, and of each removed member."""
+    """Whether the cluster can rely on each voter. Removed members that are not replaced are included."""
     faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
     """Whether this node leads and can't commit: the check ``commit_stalled`` fired at the last update."""
     outage_is_named: bool = False
-    """Whether the last verdict has a problem that says that writes fail, or may fail."""
+    """Whether the sidecars last agreed on a problem that says that writes fail, or may fail."""
     other_outage_at: float = NEVER
     """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
 
@@ -101,7 +101,7 @@ class CheckInput:
 
     @cached_property
     def signs(self) -> ObservedSigns:
-        """The signs of causes that any sidecar observes."""
+        """The observations of all sidecars that show why a member fails, such as a failed DNS lookup."""
         return all_signs(self.voter_input, self.sidecar, self.trends)
 
     @property
@@ -162,7 +162,7 @@ class CheckInput:
 
 
 class Cause(Struct, frozen=True):
-    """A known cause of a problem. Its first step replaces that of the check."""
+    """A known cause of a problem, such as a sealed server. Its advice (``step``) replaces the check's."""
 
     name: str
     step: str
@@ -181,7 +181,7 @@ class Cause(Struct, frozen=True):
     effect: str = ""
     """The sentence about the effect on writes. If it is empty, the ``effect`` of the check applies."""
     restart_helps: bool = True
-    """Whether the ``restart`` rule of the check also applies with this cause.
+    """Whether ``safe-to-restart`` applies the check's rule about restarts with this cause too.
 
     False if a restart is not the remedy. For example, a leader behind a firewall need not restart first.
     """
@@ -239,7 +239,10 @@ class Finding(NamedTuple):
     missing: str = ""
     """Sentences that say why each of the ``members`` is missing. They replace the summary of the cause."""
     mixed_step: str = ""
-    """The first step if the ``members`` have different causes. It replaces the step of the cause or check."""
+    """The advice on what to do first if the ``members`` have different causes.
+
+    It replaces the advice of the cause or the check.
+    """
 
 
 class Need(Struct, frozen=True):
@@ -266,9 +269,9 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
     can_tell: Callable[[CheckInput, Finding], bool] | None = None
     """Returns whether the sidecar has the evidence that would show the end of an earlier finding.
 
-    Without that evidence, a condition that is false proves nothing, and the problem stays as unverified.
-    ``needs`` can't decide that: a need is about all members and causes, but a problem rests on one member and
-    one cause.
+    Without that evidence, a condition that is false proves nothing, and the problem keeps firing as
+    "unverified". ``needs`` can't decide that: a need is about all members and causes, but a problem rests on
+    one member and one cause.
     """
     one_sidecar: bool = False
     """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
@@ -281,7 +284,7 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
     That is true of a problem that is about the leader, or that only the leader's sidecar detects.
     """
     ends_with_sidecar: bool = False
-    """Whether the problem ends when its sidecar stops reporting it, and so never becomes unverified.
+    """Whether the problem ends as soon as its sidecar stops reporting it, without proof of a repair.
 
     Such a problem describes the sidecar itself, or what the sidecar reaches.
     """
@@ -332,7 +335,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
 
     A new sidecar keeps its problems pending while the cluster may still be starting. If the problem fires at
     another sidecar, that sidecar has already waited. Checks that affect writes end the wait even without this
-    flag. Despite the name, writes can still work, as with ``peer_offline``.
+    flag. With the flag, writes can still work, as with ``peer_offline``.
     """
     member_is_out: bool = False
     """Whether the member with this problem does no work for the cluster.
@@ -370,7 +373,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     that need a special source, that concern the quorum or a restart, or whose alert ends in an unusual way.
     """
 
-    # What the check is, and when it fires.
+    # The fields in this group say what the check is, and when it fires.
     name: str
     alert: str
     """The name of the check's alert in Prometheus, such as RaftQuorumLost."""
@@ -387,13 +390,13 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     False for conditions that are also true for moments in a healthy cluster.
     """
 
-    # What people read.
+    # The fields in this group have the texts that people read in notifications and commands.
     summary: str
     """What is wrong. ``{member}`` is the name of the member, here and in ``step``."""
     solved: str
     """The summary in the past tense."""
     step: str
-    """The template of the first thing to do, unless the cause has its own step."""
+    """The template of the advice on what to do first, unless the cause has its own advice."""
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
     effect: str = ""
@@ -407,7 +410,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     An example is "One more failure stops writes." The title of a notification begins with this sentence.
     """
     abandoned_step: str = ""
-    """Replaces ``step`` if the cluster was recovered without the member.
+    """Replaces the advice in ``step`` if the cluster was recovered without the member.
 
     Started with its old data, that member could form a second cluster.
     """
@@ -461,7 +464,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     @property
     def waits_for_restart(self) -> bool:
-        """Whether a problem of this check waits to notify while its members are in their restart time."""
+        """Whether a problem of this check delays its notification while its members may only be restarting.
+
+        The delay is ``cluster.restart_time``.
+        """
         return self.meaning.caused_by_restart and not (self.affects_writes or self.meaning.counts_restarts)
 
     @property
@@ -471,7 +477,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:
-    """Return a ``raise_after`` function for a delay of ``multiple`` times T."""
+    """Return a ``raise_after`` function for a delay of ``multiple`` times T.
+
+    T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s.
+    """
     return lambda thresholds: multiple * thresholds.unit
 
 

@@ -205,8 +205,8 @@ def _forwards(inputs: CheckInput, follower: str) -> bool:
 def _works(inputs: CheckInput, leader: str) -> bool:
     """Return whether the leader works, so that failed requests must be a fault of the forwarding.
 
-    The leader must be online and take part. Its own sidecar must not report ``leader_unresponsive`` with a
-    cause other than the forwarding.
+    The leader must be online and count for a majority. Its own sidecar must not report
+    ``leader_unresponsive`` with a cause other than the forwarding.
     """
     voter, received = inputs.voters.get(leader), inputs.voter_input.credible.get(leader)
     if voter is None or not voter.takes_part or leader in inputs.failing:
@@ -219,7 +219,8 @@ def _works(inputs: CheckInput, leader: str) -> bool:
 def _with_known_cause(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the members that others can't connect to.
 
-    The evidence is a loopback address in the Raft configuration, a failed probe, or a sign.
+    The evidence is a loopback address in the Raft configuration, a failed probe, or another observation, such
+    as a failed DNS lookup.
     """
     state = inputs.state
     yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
@@ -287,7 +288,8 @@ def unreachable_leader(inputs: CheckInput) -> Iterator[Finding]:
         return
     reports = state.reports.credible(thresholds, inputs.now)
     if leader in reports and reports[leader].denies_leading:
-        # That member says that it does not lead. This node may hang, and keep naming its last leader.
+        # The supposed leader's own sidecar says that it does not lead. This node may hang, and keep naming
+        # its last leader.
         return
     contacts = (received.members.get(leader) for received in reports.values())
     own = state.members[leader].unconnected_for(thresholds, inputs.now)

@@ -85,7 +85,8 @@ RECURRING: Final = Cause(
     "recurring",
     f"{_SEE_LOGS} Check the servers for a lack of memory or CPU, and for slow disks. A restart rarely helps.",
     "The leader keeps pausing or changing.",
-    # Writes work between two interruptions, so the verdict decides at each moment whether they are blocked.
+    # Writes work between two interruptions, so this cause does not prove that they are blocked. The verdict
+    # decides that at each moment.
     blocks_writes=False,
     effect="Writes fail or hang much of the time.",
 )
@@ -505,8 +506,8 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
 def _sees_enough(inputs: CheckInput) -> bool:
     """Return whether ``writes_unknown`` is unnecessary, although no sidecar names a leader.
 
-    That is so if another check already reports the outage. It is also so if a quorum of voters takes part, in
-    a set-up whose sources never show a leader.
+    That is so if another check already reports the outage. It is also so if a quorum of voters works, in a
+    set-up whose sources never show a leader.
     """
     quorum, own = inputs.quorum, inputs.state.own
     if quorum is None:

@@ -51,7 +51,7 @@ _BEHIND: Final = 15.0
 """Seconds by which a follower's log may be behind the leader's before the follower counts as lagging."""
 
 _RELAYED: Final = 10.0
-"""Seconds in which a new sidecar learns the unverified problems from the others."""
+"""Seconds that a new sidecar needs to learn from the others which problems may not have ended yet."""
 
 _WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
@@ -60,15 +60,15 @@ Some followers report their log only every 5 s. With this value, three reports w
 10 s, are enough to detect the stall.
 
 After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That raises no
-false alert, because a follower that returns is online only after 3 T. After an interruption of less than T,
-the leader waits much less.
+false alert, because a follower that returns is online only after 3 T (T is the HeartbeatTimeout, from 0.3 to
+1 s). After an interruption of less than T, the leader waits much less.
 """
 
 
 def _in_state(inputs: CheckInput, states: Collection[State]) -> Iterator[Finding]:
     """Yield a finding for each member that is in one of these states, with its cause.
 
-    A member is left out if it is proven to take part, or if a firewall of this host may explain its state.
+    A member is left out if it is proven to work in Raft, or if a firewall of this host may explain its state.
     """
     for peer, member in inputs.failing.items():
         detected = member.detected
@@ -315,7 +315,7 @@ _WHY_OFFLINE: Final = (
     "Run raft-exporter doctor on {member} to look for a panic or an OOM kill. "
     "Otherwise, check the CPU, disk and network. Planned restarts need no action."
 )
-"""The step for a member that keeps going offline. The reason can be a crash, a hang or the network."""
+"""The advice for a member that keeps going offline. The reason can be a crash, a hang or the network."""
 PEER_FLAPPING: Final = HealthCheck(
     name="peer_flapping",
     alert="RaftPeerFlapping",
@@ -515,7 +515,7 @@ def _can_tell_expiry(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar would notice the renewal of a member's certificate.
 
     For a certificate that expires soon, the sidecar must know the expiry date. A finding with a cause is
-    about an invalid certificate, which the signs of any sidecar show.
+    about an invalid certificate, which any sidecar can observe and report.
     """
     if finding.cause is not None:
         return True

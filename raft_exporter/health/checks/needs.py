@@ -198,7 +198,10 @@ WORKING_CODE: Final = Need(
     "report this bug, with the error in the sidecar log",
     lambda _: True,
 )
-"""A stand-in need for a check whose condition has raised an exception. It is listed like a missing source."""
+"""Stands for the missing result of a check whose condition has raised an exception.
+
+``doctor`` and the API list it like evidence for which the sidecar lacks a source.
+"""
 EXPECTED_VOTERS: Final = Need(
     "expected_voters",
     "how many voters the cluster should have",
@@ -208,22 +211,25 @@ EXPECTED_VOTERS: Final = Need(
 
 _OF_API: Final = (MAIN_LOOPS, LOGS, LEADER, COMMITS, REQUESTS, TERMS, SNAPSHOTS)
 WHILE_API_IS_DOWN: Final = {need.name: FIX_API for need in (*_OF_API, COMMIT_TIMES, DISK, EXPECTED_VOTERS)}
-"""The advice for each need, by its name, while the node's API is down. No other setting helps then."""
+"""How to get each kind of evidence (``Need``), by its name, while the node's API is down.
+
+The advice is always to repair the API, because no other setting helps then.
+"""
 
 _ADD_SINK: Final = "give observer.Sink() to the go-metrics of hashicorp/raft (observer/README.md)"
 WITH_OBSERVER: Final = {need.name: CHECK_OTHERS for need in (MAIN_LOOPS, LOGS, TERMS)}
-"""The advice for each need, by its name, while an observer is connected."""
+"""How to get each kind of missing evidence (``Need``), by its name, while a Go observer is connected."""
 WITHOUT_SINK: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: f"a hung disk is not detected: {_ADD_SINK}",
     COMMIT_TIMES.name: _ADD_SINK,
 }
-"""The advice for each need if an observer is connected, but its sink gets none of Raft's metrics."""
+"""How to get missing evidence if a Go observer is connected, but its sink gets none of Raft's metrics."""
 WITH_SEVERAL_GROUPS: Final = WITH_OBSERVER | {
     MAIN_LOOPS.name: "a hung disk is not detected, because this process has several Raft groups: run one "
     "group in each process, or use plain TCP, or TLS with probe.tls",
     COMMIT_TIMES.name: "run one Raft group in each process: go-metrics does not name the group",
 }
-"""The advice for each need if an observer is connected, and its process runs several Raft groups."""
+"""How to get missing evidence if a Go observer is connected, and its process runs several Raft groups."""
 
 
 def add_statsd(profile: Profile) -> str:
@@ -236,7 +242,10 @@ def add_statsd(profile: Profile) -> str:
 
 
 def with_access(profile: Profile, *, has_telemetry: bool) -> dict[str, str]:
-    """Return the advice for each need, by its name, for a sidecar that has full access to its node's API."""
+    """Return how to get missing evidence, for a sidecar that has full access to its node's API.
+
+    The keys are the names of the kinds of evidence (``Need``).
+    """
     advice = {need.name: CHECK_OTHERS for need in _OF_API}
     lacking = () if has_telemetry else (MAIN_LOOPS.name, COMMIT_TIMES.name)
     return advice | dict.fromkeys(lacking, add_statsd(profile))

@@ -66,7 +66,8 @@ NODE_ISOLATED: Final = HealthCheck(
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, member_is_out=True),
     delivery=CheckDelivery(
-        # If this ticket were held, it would outlast the page that inhibits it, and be sent after the repair.
+        # If this ticket were still exported after its problem, it would outlast the page that inhibits it,
+        # and be sent after the repair.
         is_held=False,
     ),
 )
@@ -106,7 +107,8 @@ NODE_REMOVED: Final = HealthCheck(
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(
         # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. If
-        # the alert were held, Prometheus would first see it then, after the repair.
+        # the alert were still exported after its problem, Prometheus would first see it then, after the
+        # repair.
         is_held=False,
     ),
 )
@@ -410,7 +412,8 @@ def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
         return False
     if member.removed or not member.is_probed:
         return False
-    # ``peer_unreachable`` reports these three faults.
+    # ``peer_unreachable`` already reports a name that does not resolve, a loopback address, and a voter that
+    # does not follow the leader.
     has_wrong_address = member.probe_sign is Sign.UNRESOLVED or peer in inputs.state.identities.at_loopback
     if has_wrong_address or (voter is not None and voter.absence is Absence.NOT_FOLLOWING):
         return False
@@ -468,15 +471,18 @@ STATE_UNKNOWN: Final = HealthCheck(
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(
-        # The rule of this alert does not fire while RaftExporterDown fires. If this alert were held, it would
-        # begin when RaftExporterDown ends, after the repair.
+        # The rule of this alert does not fire while RaftExporterDown fires. If this alert were still exported
+        # after its problem, it would begin when RaftExporterDown ends, after the repair.
         is_held=False,
     ),
 )
 
 
 def _other_clocks(inputs: CheckInput) -> list[float]:
-    """Return by how many seconds each other sidecar's clock is ahead. Only credible reports count."""
+    """Return by how many seconds each other sidecar's clock is ahead.
+
+    Only sidecars with a recent report count, and not those of isolated nodes.
+    """
     reporting = inputs.state.reports.credible(inputs.state.thresholds, inputs.now)
     return [ahead for peer, ahead in inputs.sidecar.clocks.items() if peer in reporting]
 

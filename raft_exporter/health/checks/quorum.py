@@ -1,7 +1,7 @@
 """The checks of the quorum: it is lost, one more failure would lose it, or there are two clusters.
 
-Each of them pages. ``quorum_lost`` and ``quorum_at_risk`` count the standings from ``health/voters``, and
-take the cause of each missing voter from ``causes.py``.
+Each of them pages. ``quorum_lost`` and ``quorum_at_risk`` count the voters that the cluster can rely on
+(``health/voters``), and take the cause of each missing voter from ``causes.py``.
 """
 
 from __future__ import annotations
@@ -53,7 +53,10 @@ _PROMOTION: Final = 45.0
 _NO_CRASH: Final = frozenset(
     {causes.SEALED, causes.HOST_SILENT, causes.FIREWALL, *causes.of_failure(Failure.MEMBERSHIP)}
 )
-"""The causes that ``CRASHES`` never replaces, because the step for a crash does not repair them."""
+"""The causes of a missing voter that a crash loop (``CRASHES``) of another voter never hides.
+
+The advice for a crash does not repair them.
+"""
 
 
 def _missing(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
@@ -75,7 +78,7 @@ def _common(found: Collection[Cause | None]) -> Cause | None:
 
 
 def _for_quorum(cause: Cause, warning: str) -> Cause:
-    """Return a cause whose step ends with ``warning``, a sentence that protects the remaining voters."""
+    """Return a cause whose advice ends with ``warning``, a sentence that protects the remaining voters."""
     return replace(cause, step=f"{cause.step} {warning}")
 
 
@@ -96,9 +99,9 @@ _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
 }
-"""The causes that can mean that a voter never returns. Their steps end with ``LAST_RESORT``."""
+"""The causes that can mean that a voter never returns. Their advice ends with ``LAST_RESORT``."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
-"""The last sentences of the step for a lost quorum: what to do if the voters can't return.
+"""The last sentences of the advice for a lost quorum: what to do if the voters can't return.
 
 A notification is sent only once, so it must have this advice from the start.
 """
@@ -107,7 +110,7 @@ _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
-"""The variant of each cause for ``quorum_lost``."""
+"""For each cause of a missing voter, its variant with the advice that fits ``quorum_lost``."""
 _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
@@ -116,7 +119,7 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.NO_POD: "Find out why Kubernetes does not run {member}.",
     causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
 }
-"""Short steps that can be joined into one, if the lost voters have different causes."""
+"""Short advice for each cause, to be joined into one text if the lost voters have different causes."""
 _UNTIL: Final = {
     causes.REPLACED: "Do not restart {others} until that is done.",
     causes.REMOVED: "Do not restart {others}.",
@@ -128,7 +131,10 @@ _UNTIL: Final = {
 _AT_RISK: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(cause, _UNTIL.get(cause, _NO_RESTART)) for cause in causes.LOST
 }
-"""The variant of each cause for ``quorum_at_risk``. Its step warns against restarting the other voters."""
+"""For each cause of a missing voter, its variant for ``quorum_at_risk``.
+
+Its advice also warns against restarting the other voters.
+"""
 
 
 def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
@@ -153,7 +159,7 @@ def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
-    """Return one step that has a short instruction for each cause of the lost voters.
+    """Return advice that has a short instruction for each cause of the lost voters.
 
     The text is empty if they all have the same cause, or if a cause has no short instruction.
     """
@@ -317,9 +323,10 @@ def _quorum_at_risk(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _departed(inputs: CheckInput, vacant: Sequence[Seat]) -> Finding:
-    """Return the finding for voters that have left the cluster, and whose seats are still ``vacant``.
+    """Return the finding for voters that have left the cluster, and are not replaced yet (``vacant``).
 
-    A server that has joined again fills its seat only when it votes. Before that, it gets time to catch up.
+    A server that has joined again counts as a replacement only when it votes. Before that, it gets time to
+    catch up.
     """
     peers = tuple(seat.id for seat in vacant)
     are_members = all(peer in inputs.state.members for peer in peers)

@@ -40,8 +40,8 @@ Such a cluster can still tolerate a failure, so the ticket waits longer than usu
 def too_small(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the cluster has fewer voters than it should.
 
-    If the vacant seats explain the whole difference, the finding names their members. Overrides of those
-    members can then mute it.
+    If the voters that are known to have left explain the whole difference, the finding names them. Overrides
+    of those members can then mute it.
     """
     roster, voters = inputs.state.roster, len(inputs.state.members.voters)
     vacant = tuple(roster.vacancies) if voters + len(roster.vacancies) >= roster.size else ()
@@ -52,13 +52,13 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the finding of :func:`too_small`, without its members.
 
     There are three cases: ``cluster.expected_voters`` is set; a server waits for its promotion to voter; or
-    the cluster is smaller than its roster suggests.
+    the cluster is smaller than it was before, or than ``bootstrap_expect`` suggests.
     """
     state, configured = inputs.state, inputs.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
-    # These members do not count as waiting for a promotion: they are still joining, are leaving, or have an
-    # alert of their own.
+    # A non-voter does not count as waiting for a promotion if it is still joining, is leaving, or has an
+    # alert of its own.
     arriving = {*inputs.failing, *inputs.trends.log.returning, *state.overrides}
     waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
     if configured is not None:
@@ -67,8 +67,8 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and inputs.leader.exists and arriving.isdisjoint(non_voters):
-        # A sidecar that started after the removal of a failed voter knows only its vacant seat. If another
-        # sidecar reports that voter as offline, that problem already explains the missing voter.
+        # A sidecar that started after the removal of a failed voter knows only that this voter has left. If
+        # another sidecar reports that voter as offline, that problem already explains the missing voter.
         failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
         if any(_is_reported_offline(inputs, peer) for peer in failed):
             return

@@ -32,9 +32,9 @@ class Elections:
         self._missing = 0.0
         """The seconds without a leader that serves requests, since the last lasting leader."""
         self._first_gap = 0.0
-        """The part of ``_missing`` before the first new leader was elected. It is 0 until that election."""
+        """The seconds without a leader before the first new one was elected. It is 0 until that election."""
         self._unserved = 0.0
-        """The part of ``_missing`` in which the present leader served no requests.
+        """The seconds in which the present leader served no requests. They are included in ``_missing``.
 
         ``keep_failing`` counts this time only after that leader has failed.
         """
@@ -65,14 +65,15 @@ class Elections:
     def update(
         self, leader: Leadership, leader_since: float, now: float, *, may_have_restarted: bool, serves: bool
     ) -> None:
-        """Record the ``leader`` at the observed time ``now``. The node has named it since ``leader_since``.
+        """Record the ``leader`` at the time ``now``. The node has named it since ``leader_since``.
 
         A leader that ``may_have_restarted`` counts as missing. A leader is lasting after 5 s if it ``serves``
         requests. Otherwise it needs 20 s, because an API can name a server that then fails to become active.
         If the leader still serves nothing after 20 s, the checks for an unresponsive leader have fired.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
-        # A new leader ends the first gap, even if that leader is already down again.
+        # The first gap without a leader ends when a new leader is elected, even if that leader is already
+        # down again.
         if leader.exists and leader_since > self._lasted_at:
             self._first_gap = self._first_gap or self._missing
         if not leader.exists or may_have_restarted:

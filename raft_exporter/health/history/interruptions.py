@@ -43,12 +43,12 @@ class Interruptions:
 
     def __init__(self) -> None:
         self._spans: deque[tuple[float, float]] = deque()
-        """The start and the end of each interruption, as observed times. The last one can be open."""
+        """The start and the end of each interruption of the writes. The last one can still be going on."""
         self.recurring_since: float | None = None
         """When the first of the recurring interruptions began. None if interruptions do not recur."""
 
     def update(self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER) -> None:
-        """Record whether writes are interrupted at the observed time ``now``.
+        """Record whether writes are interrupted at the time ``now``.
 
         ``since`` is the start of the present interruption, or None without one. ``voters`` is the number of
         voters in the cluster.

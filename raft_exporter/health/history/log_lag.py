@@ -1,7 +1,7 @@
 """How far each member's log is behind the leader's, and whether a member that was away has caught up.
 
 Lag is measured in seconds, not in entries: how long ago the leader first had an entry that the member still
-lacks. ``trends.py`` feeds :class:`LogHistory`. The standing of the voters, the checks about replication and
+lacks. ``trends.py`` feeds :class:`LogHistory`. The assessment of the voters, the checks about replication and
 the restart advice read it.
 """
 
@@ -89,7 +89,7 @@ class LogHistory:
         """
 
     def update(self, logs: LogPositions, now: float) -> None:
-        """Add the logs at the observed time ``now``."""
+        """Record the log positions of all members at the time ``now``, and update how far each is behind."""
         leader = logs.leader
         self._add_sample(logs, now)
         self._update_had_log(logs, now)

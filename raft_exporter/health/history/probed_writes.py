@@ -16,7 +16,10 @@ from raft_exporter.cluster.quorum import majority
 
 
 class ProbedWrites(Struct, frozen=True):
-    """What the write probes show at one moment. Times are observed times. By default, no probe runs."""
+    """What the write probes show at one moment.
+
+    Times are seconds of the sidecar's monotonic clock. By default, no probe runs.
+    """
 
     is_on: bool = False
     """At least one sidecar has the write probe turned on, even if its result is "can't tell"."""
@@ -43,7 +46,7 @@ class ProbedWrites(Struct, frozen=True):
 
 
 class VoterProbe(NamedTuple):
-    """The state of the write probe through one voter, with observed times in place of ages.
+    """The state of the write probe through one voter, with times of this sidecar's clock in place of ages.
 
     ``since`` is when the present result began, ``worked_at`` is the last success, and ``leads`` is whether
     that voter is the leader.
@@ -58,7 +61,7 @@ class VoterProbe(NamedTuple):
 
     @classmethod
     def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> VoterProbe:
-        """Return the probe that had this state at the observed time ``at``."""
+        """Return the probe that had this state at the time ``at``."""
         worked_at = None if state.worked is None else at - state.worked
         return cls(state, at - state.lasted, worked_at, leads, is_out)
 

@@ -18,7 +18,7 @@ class Rejoin:
         self._updated_at: float | None = None
 
     def update(self, now: float, *, is_leaderless: bool, others_have_leader: bool) -> None:
-        """Count the time from the last update until the observed time ``now``, or reset the count."""
+        """Count the time from the last update until the time ``now``, or reset the count."""
         if not is_leaderless:
             self.missed_leader_for = 0.0
         elif others_have_leader and self._updated_at is not None:

@@ -102,7 +102,7 @@ class Trends:
     def update(
         self, state: ClusterState, now: float, sidecar: SidecarStatus, *, paged_at: float = NEVER
     ) -> None:
-        """Update all histories at the observed time ``now``.
+        """Update all histories at the time ``now``.
 
         ``paged_at`` is when a check last paged for an outage: see :meth:`Interruptions.update`.
         """
@@ -202,6 +202,7 @@ def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> floa
         return now if leader.exists is False else None
     is_silent = member.detected.state in {State.SUSPECT, State.OFFLINE} and member.server.id != reported
     if member.detected.state is State.STALLED or is_silent:
-        # The interruption began earlier, because the failure detector needs ``suspect_after`` to notice it.
+        # The interruption began earlier than ``now``, because the failure detector needs ``suspect_after`` to
+        # notice that the leader does not answer.
         return now - state.thresholds.suspect_after
     return None

@@ -13,11 +13,11 @@ from msgspec import Struct
 
 
 class Profile(Struct, frozen=True, forbid_unknown_fields=True):
-    """The wording and the traits of one system.
+    """The wording of the advice for one system, such as Vault or Consul, and that system's traits.
 
-    The template of a first step includes a text by its field name, such as ``{start}``. An empty text is left
-    out. The defaults fit any service with hashicorp/raft, and ``config/profiles.yml`` has the values for the
-    other systems.
+    The template of an alert's advice includes a text by its field name, such as ``{start}``. An empty text is
+    left out. The defaults fit any service with hashicorp/raft, and ``config/profiles.yml`` has the values for
+    the other systems.
     """
 
     command: str = ""
@@ -40,7 +40,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     unseal_too: str = ""
     """What to do about the sealed servers, if other servers are down at the same time."""
     with_keys: str = ""
-    """A clause that is added to the advice to restart, such as ", with the unseal keys ready"."""
+    """A clause that is added to the advice to restart a server, such as ", with the unseal keys ready"."""
     after_start: str = ""
     """What a server needs after each start."""
     trailing_logs: str = "Raise TrailingLogs on the leader (raft.ReloadConfig)."
@@ -82,7 +82,10 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """
     non_voter_setting: str = "the setting that lets it join without a vote"
     instead: Mapping[str, str] = {}
-    """Parts of first steps that do not work where the server runs, as in a pod, with their replacements."""
+    """Phrases of the usual advice that do not work where the server runs, with their replacements.
+
+    For example, a server in a pod needs other commands than one on a host.
+    """
     released_steps: Mapping[str, str] = {}
     """Maps the name of a cause to its name in the alert rules of version 0.2.0, if that differs here."""
 

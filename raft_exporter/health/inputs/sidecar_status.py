@@ -43,7 +43,7 @@ class SidecarStatus(Struct, frozen=True):
     certificate_files: tuple[CertificateFile, ...] = ()
     """The sidecar's own client certificates and CAs."""
     api_sign: Sign | None = None
-    """The sign of a fault that the node's API shows, such as an expired certificate."""
+    """The fault that requests to the node's API show, such as an expired certificate. None without one."""
     unix_time: float = 0.0
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""
@@ -71,7 +71,10 @@ class SidecarStatus(Struct, frozen=True):
     instance: str = ""
     """The name by which ``--system`` selects this sidecar, if it is an instance of the template unit."""
     introduction: PresumedMember = PresumedMember()
-    """The member that the other sidecars expect here, while the node does not report its id. Else empty."""
+    """The member that the other sidecars expect on this host, while the node does not report its id.
+
+    At other times, its fields are empty.
+    """
     is_remote: bool = False
     """The API of the node is on another host, or in another container."""
     api_may_wait: bool = False

@@ -18,7 +18,7 @@ NO_INIT: Final = "Do not initialize {it} if the cluster exists: that starts a se
 
 
 class Failure(Enum):
-    """What fails if a member has a sign."""
+    """What fails if a sidecar observes a fault (``Sign``) at a member, such as an expired certificate."""
 
     MEMBERSHIP = auto()
     """The member runs outside the cluster, and needs a leader to join it."""
@@ -31,19 +31,19 @@ class Failure(Enum):
 
 
 class Meaning(Struct, frozen=True, kw_only=True):
-    """What one sign means.
+    """What one observation (``Sign``), such as a failed DNS lookup, means for the operator.
 
-    Each sign in the table becomes a cause with the same name. ``summary`` and ``step`` are the templates for
-    that cause's texts.
+    Each sign in the table becomes a cause with the same name. ``summary`` is the template for what is wrong,
+    and ``step`` the one for what to do first.
     """
 
     failure: Failure
     summary: str
     step: str
     refuses_clients: bool = False
-    """Whether new connections fail for every client if the leader's API shows this sign."""
+    """Whether new connections fail for every client if the leader's API has this fault."""
     at_raft_port: tuple[str, str] | None = None
-    """What ``doctor`` prints if a probe of a Raft port shows the sign: the finding, and a hint."""
+    """What ``doctor`` prints if a probe of a Raft port shows this fault: what is wrong, and how to fix it."""
 
 
 MEANINGS: Final = {
@@ -95,12 +95,12 @@ MEANINGS: Final = {
         at_raft_port=("{host} does not resolve on this host", "check its DNS record, and the resolver"),
     ),
 }
-"""The meaning of each sign. If a member has several signs, the first row wins.
+"""The meaning of each observation that shows why a member fails (``Sign``).
 
-A sign that proves no cause by itself has no row.
+If a member has several signs, the first row wins. A sign that proves no cause by itself has no row.
 """
 
 
 def signs_of(failure: Failure) -> tuple[Sign, ...]:
-    """Return the signs of one kind of failure."""
+    """Return the observations that show one kind of failure, such as all that show a bad certificate."""
     return tuple(sign for sign, meaning in MEANINGS.items() if meaning.failure is failure)

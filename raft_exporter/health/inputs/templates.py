@@ -21,7 +21,7 @@ from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 IF_SAFE: Final = "if raft-exporter safe-to-restart allows it"
-"""The condition that a first step adds whenever it tells the operator to stop a running voter."""
+"""The condition that an alert's advice adds whenever it tells the operator to stop a running voter."""
 _ONE: Final = {"it": "it", "they": "it", "its": "its", "is": "is", "has": "has", "keeps": "keeps"}
 _SEVERAL: Final = {"it": "them", "they": "they", "its": "their", "is": "are", "has": "have", "keeps": "keep"}
 _ANY_OTHER: Final = "any other voter"
@@ -88,7 +88,10 @@ class TemplateContext(Struct, frozen=True):
         return found if self.is_name else found[:1].upper() + found[1:]
 
     def step(self, template: str) -> str:
-        """Return a first step with its placeholders filled. The first ``{member}`` also names the hosts."""
+        """Return an alert's advice with its placeholders filled.
+
+        The first ``{member}`` also names the hosts.
+        """
         return self._filled(template, self.located or self.names)
 
     def _filled(self, template: str, first: Sequence[str]) -> str:

@@ -31,13 +31,13 @@ Some servers reject valid tokens while they take over as leader.
 class WriteProbeLog:
     """Remembers since when the writes through this sidecar's server have worked, or have failed.
 
-    Call :meth:`sent` and :meth:`answered` for each probe, with the observed time.
+    Call :meth:`sent` and :meth:`answered` for each probe, with the present time.
     """
 
     def __init__(self) -> None:
         self._result = WriteResult.CANT_TELL
         self._sent_at: float | None = None
-        """When the open probe was sent. None between two probes."""
+        """When the probe that has no answer yet was sent. None between two probes."""
         self._worked_at = NEVER
         self._working_since: float | None = None
         """Since when all probes have worked, and none of them was slow."""
@@ -85,7 +85,7 @@ class WriteProbeLog:
         return self._refused_since is not None and now - self._refused_since >= BRIEF_REFUSAL
 
     def state(self, now: float) -> WriteProbeState:
-        """Return the state at the observed time ``now``. An open probe counts as soon as it is slow."""
+        """Return the state at the time ``now``. A probe without an answer counts as soon as it is slow."""
         worked = None if self._worked_at == NEVER else now - self._worked_at
         waited = 0.0 if self._sent_at is None else now - self._sent_at
         if self._result is WriteResult.FAILED and self._failing_since is not None:

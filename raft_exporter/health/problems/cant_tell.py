@@ -31,7 +31,7 @@ _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 """The states in which a member has a problem of its own.
 
 If the sidecar has lost the source for an earlier problem of that member, the new problem replaces the earlier
-one, which then need not stay unverified.
+one, which then need not stay open for lack of proof.
 """
 
 
@@ -40,14 +40,14 @@ class CantTell:
 
     def __init__(self) -> None:
         self.missing_sources: dict[Need, list[HealthCheck]] = {}
-        """Each need that is not met, with the checks that depend on it."""
+        """Each kind of evidence that the sidecar has no source for, with the checks that depend on it."""
         self.errors: dict[str, Exception] = {}
         """The exception of each check that failed in the last update. The other checks go on."""
         self.members: set[str] = set()
         """The members that may have a fault which the sidecar can't observe."""
         self._checks = dict.fromkeys(BY_NAME, WhyCantTell.WARMING_UP)
         self._cold_at = dict.fromkeys(BY_NAME, NEVER)
-        """When each check was last warming up."""
+        """When each check last had no result because the sidecar had not watched for long enough."""
         self._whole_at = NEVER
         """When all members were last online."""
         self._unobserved = UnobservedMembers()
@@ -68,8 +68,8 @@ class CantTell:
         """Find the checks and the members about which the sidecar can't tell at present.
 
         ``waiting`` has the problems whose condition is true but that do not fire yet, each with its start.
-        ``silent`` are the ledger's open problems that do not fire at this sidecar, and that its ballot could
-        resolve. ``has_started`` is whether the cluster has had time to start.
+        ``silent`` are the open problems that do not fire at this sidecar, and that its vote could resolve.
+        ``has_started`` is whether the cluster has had time to start.
         """
         self.missing_sources = {
             need: checks for need, checks in _NEEDED_BY.items() if has_started and not need.is_met(inputs)
@@ -83,8 +83,8 @@ class CantTell:
             if _has_lost_source(problem, inputs):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
                 if problem.check.meaning.is_stall and problem.peer == inputs.state.node.id:
-                    # The other sidecars see this node's stall only through this sidecar's source, so tell
-                    # them too.
+                    # The other sidecars see this node's stall only through the source that this sidecar has
+                    # lost. So report that the member can't be judged.
                     self.members.add(problem.peer)
             elif (
                 problem.check.detection.can_tell

@@ -63,13 +63,13 @@ class Findings:
         It is kept after the condition has become false, for :meth:`_time_at_risk`.
         """
         self._found: set[Key] = set()
-        """The problems that have fired at this sidecar, for as long as they are open in the ledger."""
+        """The problems that have fired at this sidecar, until there is evidence that they have ended."""
         self._debounce = CauseDebounce()
 
     def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
 
-        ``open_problems`` are the open problems of the ledger, whichever sidecar has found them.
+        ``open_problems`` are the problems that are not known to have ended, whichever sidecar has found them.
         """
         state, self.cant_tell.errors = inputs.state, {}
         improved = self._add_true_conditions(inputs)
@@ -78,8 +78,8 @@ class Findings:
         self._update_phases(inputs)
         waiting = {key: since for key, (_, since, _) in self._true.items() if key not in self.firing}
         self._found = {*self.firing, *(self._found & open_problems.keys())}
-        # The open problems that this sidecar's ballot could resolve. If only one sidecar can detect a
-        # problem, only the ballot of a sidecar that has found it counts.
+        # Collect the open problems that this sidecar's vote could resolve. If only one sidecar can detect a
+        # problem, only the vote of a sidecar that has found it counts.
         silent = (
             problem
             for key, problem in open_problems.items()

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 
 class Reach(Enum):
-    """Which instances of the target alerts a row inhibits."""
+    """Which instances of its target alerts an inhibit rule inhibits."""
 
     CLUSTER = auto()
     """All alerts with those names in the same cluster."""
@@ -88,8 +88,8 @@ _PARTS: Final = (
 
 INHIBIT_RULES: Final = (
     *(row._replace(are_parts=True) for row in _PARTS),
-    # This row includes the token alerts, because a server without a leader can neither check nor renew a
-    # token.
+    # This rule for RaftQuorumLost inhibits the token alerts too, because a server without a leader can
+    # neither check nor renew a token.
     InhibitRule(
         "RaftQuorumLost",
         Reach.CLUSTER,
@@ -104,15 +104,19 @@ INHIBIT_RULES: Final = (
         Reach.CLUSTER,
         ("RaftLeaderUnresponsive", "RaftQuorumAtRisk", *_OF_MISSING_VOTER, *_OF_SIDECAR, "RaftStateUnknown"),
     ),
-    # The step for a stalled leader is to kill it, and the election that follows can be slow.
+    # RaftLeaderStalled inhibits RaftNoLeader: the advice for a stalled leader is to kill it, and the election
+    # that follows can be slow.
     InhibitRule("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
     # A stalled leader's API can hang too. That raises RaftSourceDown, which RaftLeaderUnresponsive normally
-    # inhibits. But RaftLeaderUnresponsive is a part of RaftLeaderStalled, and so does not fire.
+    # inhibits. But RaftLeaderUnresponsive counts as a consequence of RaftLeaderStalled, and so is not
+    # exported.
     InhibitRule("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
-    # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
+    # RaftLeaderUnresponsive inhibits RaftQuorumAtRisk: a leader that is cut off in gossip removes its
+    # followers, which puts the quorum at risk.
     InhibitRule("RaftLeaderUnresponsive", Reach.CLUSTER, ("RaftQuorumAtRisk",)),
     InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftCertificateExpiring")),
-    # A leader whose disk hangs can have sent an entry that it has not stored. Its log is then behind.
+    # RaftLeaderUnresponsive inhibits the alerts about a lagging log: a leader whose disk hangs can have sent
+    # an entry that it has not stored, so that its log is behind.
     InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, _BEHIND),
     # With two clusters, an operator who follows the advice of the inhibited alerts can destroy the only copy
     # of some writes.
@@ -127,8 +131,8 @@ INHIBIT_RULES: Final = (
     ),
     InhibitRule("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
-    # This row inhibits only the sidecar alerts that name no member. If such an alert names a member, the
-    # ticket about that member inhibits it.
+    # RaftQuorumAtRisk inhibits the alerts about a failed sidecar or source only if they name no member. If
+    # such an alert names a member, the ticket about that member inhibits it.
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
     # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
     # names them inhibits the page that does not.

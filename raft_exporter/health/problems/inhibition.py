@@ -22,7 +22,7 @@ _ROWS: Final = {
     for inhibited in row.inhibits
     if {row.alert, inhibited} <= CHECK_OF_ALERT.keys() and not (row.source_matcher or row.target_matcher)
 }
-"""The rows of the table that the sidecar can apply, by the inhibited check and the inhibiting check."""
+"""The inhibit rules that the sidecar can apply, by the inhibited check and the inhibiting check."""
 INHIBITABLE: Final = frozenset(inhibited for inhibited, _ in _ROWS)
 """The names of the checks whose alert another alert can inhibit."""
 INHIBITING: Final = frozenset(inhibiting for _, inhibiting in _ROWS)
@@ -41,7 +41,7 @@ def is_part(part: Key, whole: Key) -> bool:
 
 
 def is_form(part: Key, whole: Key) -> bool:
-    """Return whether ``part`` is only another form of ``whole``, and so needs no first step of its own.
+    """Return whether ``part`` is only another form of ``whole``, and so needs no advice of its own.
 
     That is a consequence or a milder form that is about the same member, or about the cluster.
     """

@@ -38,7 +38,10 @@ class WhyCantTell(Enum):
 
 
 class Problem(Struct, frozen=True, kw_only=True):
-    """A check that fails for a member, or for the cluster (``peer`` is empty). Times are observed times."""
+    """A check that fails for a member, or for the cluster (``peer`` is empty).
+
+    Times are seconds of the sidecar's monotonic clock.
+    """
 
     check: HealthCheck
     peer: str = ""
@@ -47,7 +50,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     raise_after: float = 0.0
     """Seconds for which the condition must be true before the problem fires."""
 
-    # What the check has found. ``Finding`` describes these fields.
+    # The fields in this group hold what the check has found. ``Finding`` describes them.
     cause: Cause | None = None
     members: Sequence[str] = ()
     missing: str = ""
@@ -60,7 +63,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     ``cause_debounce.py`` delays a change of the cause. Notifications use the latest cause at once.
     """
 
-    # What the vote adds.
+    # The fields in this group are set when the sidecars vote on the problem (``verdict/vote.py``).
     sidecars: frozenset[str] = frozenset()
     """The ids of the members whose sidecars have found the problem."""
     disabled: bool = False
@@ -78,21 +81,21 @@ class Problem(Struct, frozen=True, kw_only=True):
     """Whether the problem proves that writes through most servers fail. None: it only suggests that."""
 
     cant_tell: WhyCantTell | None = None
-    """Why this sidecar can't tell whether an unverified problem has ended."""
+    """Why this sidecar can't tell whether the problem has ended. Set only in the phase ``UNVERIFIED``."""
 
-    # What ``alerts/notifications.py`` adds.
+    # The fields in this group are for notifications. ``alerts/notifications.py`` sets them.
     peer_label: str = ""
     """The label ``peer`` of the alert. A node without an id gets the id that the other sidecars expect."""
     name: str = ""
     title: str = ""
-    """The effect, the members and the cause: all that a locked phone shows."""
+    """The notification's title, with the effect, the members and the cause: all that a locked phone shows."""
     summary: str = ""
     """What is wrong, with the details that this sidecar knows."""
     text: str = ""
-    """What a notification says between title and step: the details, and whether writes work."""
+    """What a notification says between its title and its advice: the details, and whether writes work."""
     effect: str = ""
     step: str = ""
-    """The first thing to do."""
+    """The advice in the notification: the first thing that the operator should do."""
     muted: bool = False
     waits_for: float = 0.0
     """The seconds until the problem notifies. It waits because its members may only be restarting."""
@@ -101,7 +104,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     part_of: Key | None = None
     """The problem that notifies in place of this one, because this one is its consequence or milder form."""
 
-    # What the ledger adds.
+    # The fields in this group are set by the ledger, which tracks each problem until it is resolved.
     notified_at: float | None = None
     """When the problem first notified. If it returns soon after its end, it keeps that time."""
     resolved_at: float = 0.0
@@ -146,5 +149,9 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     @property
     def restart(self) -> Restart:
-        """The rule for restarts while this problem fires: that of its check, unless its cause lifts it."""
+        """Which members ``safe-to-restart`` allows while this problem fires.
+
+        That is the rule of its check. But if a restart does not help with its cause, the problem forbids no
+        restart.
+        """
         return self.check.meaning.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

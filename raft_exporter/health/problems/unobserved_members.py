@@ -71,7 +71,7 @@ class UnobservedMembers:
 
 
 def _reported_stalls(state: ClusterState) -> Iterator[str]:
-    """Yield the members that other sidecars report as stalled, even if that is unverified."""
+    """Yield the members that other sidecars report as stalled, or as not proven to have recovered."""
     for received in state.reports.latest().values():
         unverified = ((row.check, row.peer) for row in received.assessment.unverified)
         yield from (peer for name, peer in (*received.report.checks, *unverified) if name in _STALLS)

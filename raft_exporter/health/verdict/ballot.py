@@ -38,8 +38,8 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
             return Ballot.CANT_TELL
         if any(peer in assessment.cant_tell_members for peer in problem.members):
             return Ballot.CANT_TELL
-    # Only the leader's sidecar detects this problem, and only through its server. If that server does not
-    # even report its role, the sidecar can't tell.
+    # Some problems can be detected only by the leader's sidecar, and only through its server. If that server
+    # does not even report its role, the sidecar can't tell.
     needs_its_server = (
         check.detection.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
     )
@@ -64,7 +64,7 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
     """Return whether the sender of ``received`` started too late to know the voter that a problem is about.
 
     ``failing`` is a report that has the problem. An autopilot removes a dead voter within seconds, so a
-    sidecar that starts later sees a complete cluster. Its ballot must not count against the problem.
+    sidecar that starts later sees a complete cluster. Its vote must not count against the problem.
     """
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):

@@ -27,9 +27,10 @@ from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.standing import Standing, Voter
 
 _KEPT: Final = 120.0
-"""Seconds for which the ledger keeps a resolved problem.
+"""Seconds for which a resolved problem is remembered.
 
-The problem's alert ends within this time: the longest hold is ``HELD``, plus the 45 s of ``two_clusters``.
+The problem's alert ends within this time: it outlasts its problem by ``HELD`` at most, plus the 45 s of
+``two_clusters``.
 """
 
 
@@ -38,7 +39,7 @@ class Ledger:
 
     def __init__(self) -> None:
         self.open: dict[Key, Problem] = {}
-        """The agreed problems that are firing or unverified."""
+        """The problems that the sidecars have agreed on, and that are firing or not proven to have ended."""
         self.pending_or_suspected: dict[Key, Problem] = {}
         """The problems that are pending, and those that are suspected.
 
@@ -54,7 +55,7 @@ class Ledger:
 
     @property
     def is_empty(self) -> bool:
-        """Whether there is nothing to remember."""
+        """Whether no problem is open, pending, suspected or recently resolved."""
         return not (self.open or self.pending_or_suspected or self.resolved)
 
     @property
@@ -64,7 +65,7 @@ class Ledger:
         return {key: problem for key, problem in recorded.items() if problem.phase is not Phase.PENDING}
 
     def last_fired(self, matches: Callable[[Problem], bool], now: float) -> float:
-        """Return when a problem that ``matches`` last fired. ``NEVER`` if the ledger has none."""
+        """Return when a problem that ``matches`` last fired. ``NEVER`` if no such problem is recorded."""
         if any(map(matches, self.fired.values())):
             return now
         return max(
@@ -74,8 +75,8 @@ class Ledger:
     def completed(self, problem: Problem) -> Problem:
         """Return a problem from other sidecars' reports, with its start and its members filled in.
 
-        A report carries neither of them, so they come from the ledger's record of the problem. A problem that
-        this sidecar has found itself is returned unchanged.
+        A report carries neither of them, so they come from this sidecar's earlier record of the problem. A
+        problem that this sidecar has found itself is returned unchanged.
         """
         recorded = self.open.get(problem.key) or self.pending_or_suspected.get(problem.key)
         if recorded is None or problem.own:
@@ -92,8 +93,9 @@ class Ledger:
         """Return the problems that no longer fire, although nothing shows that they have ended.
 
         ``agreed`` are the problems of the present vote. An open problem that does not fire there ends if its
-        subject is gone, or if a ballot is passing. But ``quorum_at_risk`` stays even then, if the problems of
-        all its voters are unverified.
+        subject is gone, or if a sidecar that would detect it reports that it does not exist. But
+        ``quorum_at_risk`` stays even then, if no sidecar can tell whether the problems of its voters have
+        ended.
         """
         firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
@@ -109,7 +111,9 @@ class Ledger:
     def enter(
         self, agreed: Sequence[Problem], pending_or_suspected: Sequence[Problem], cut_off_by: str, now: float
     ) -> tuple[list[Problem], list[Problem]]:
-        """Record the problems of a verdict. Return those that have begun to fire, and those that have ended.
+        """Record the problems of the sidecars' verdict.
+
+        Return those that began to fire, and those that ended.
 
         ``cut_off_by`` names the check that explains why this sidecar can't judge the cluster. It is empty if
         the sidecar can judge.
@@ -143,7 +147,9 @@ class Ledger:
         ]
 
     def reported_unverified(self, fresh: Set[str]) -> tuple[UnverifiedProblem, ...]:
-        """Return the unverified problems for the report, so that a sidecar that restarts learns of them.
+        """Return the problems that are not proven to have ended, for the report to the other sidecars.
+
+        A sidecar that restarts learns of them in this way.
 
         ``fresh`` are the members whose sidecars have reported lately. A firing problem that only one sidecar
         can detect is included too, as soon as that sidecar's report is late.
@@ -172,11 +178,11 @@ class Ledger:
         return tuple(filter(self._is_solved, self.resolved))
 
     def _open_anywhere(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
-        """Return the open problems of this sidecar, and those that other sidecars report as unverified.
+        """Return this sidecar's open problems, and those that others report as not proven to have ended.
 
         There is one exception: if only one sidecar can detect a problem, and this sidecar has seen its end,
-        the others' reports do not reopen it. Any other problem reopens until a ballot is passing, so that all
-        sidecars agree.
+        the others' reports do not reopen it. Any other problem reopens until a sidecar that would detect it
+        votes that it has ended, so that all sidecars agree.
         """
         relayed = (
             problem
@@ -199,7 +205,10 @@ class Ledger:
 
 
 def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
-    """Yield the problems that other sidecars hold as unverified. Checks of later versions are ignored."""
+    """Yield the problems that other sidecars keep open, because nothing proves that they have ended.
+
+    Checks of later versions are ignored.
+    """
     for received in vote.credible.values():
         for row in received.assessment.unverified:
             check = BY_NAME.get(row.check)
@@ -221,8 +230,9 @@ def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
 def _is_refuted(problem: Problem, vote: Vote) -> bool:
     """Return whether there is evidence that a problem has ended.
 
-    The evidence is a passing ballot. If only one sidecar can detect the problem, it is also enough that
-    another sidecar has seen that ballot, and reports the problem as resolved.
+    The evidence is the report of a sidecar that would detect the problem, and does not have it. If only one
+    sidecar can detect the problem, it is also enough that another sidecar has seen such a report, and lists
+    the problem as resolved.
     """
     if vote.has_passed(problem):
         return True
@@ -235,7 +245,7 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
 
 
 def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapping[str, Voter]) -> bool:
-    """Return whether a problem ends without a passing ballot, because its subject is gone.
+    """Return whether a problem ends without proof of a repair, because its subject is gone.
 
     The subject can be the sidecar, a member that was removed, a leader that was replaced, or the process
     whose sidecar found the problem. A claim that no majority works ends as soon as there is a leader.
@@ -297,11 +307,14 @@ def _as_unverified(problem: Problem) -> Problem:
 
 
 def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
-    """Return the voters with a fault that lowers the failure tolerance, and that no fresh report confirms."""
+    """Return the voters with a fault that lowers the failure tolerance, but no recent report confirms it."""
     late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
     return {problem.peer for problem in (*unverified, *late) if problem.check.meaning.lowers_tolerance}
 
 
 def _rests_on(problem: Problem, doubted: set[str]) -> bool:
-    """Return whether the quorum was at risk because of voters whose own problems are all unverified."""
+    """Return whether a problem is ``quorum_at_risk``, and all voters that it names are ``doubted``.
+
+    Those are the voters with a fault of which no sidecar can tell whether it has ended.
+    """
     return problem.check is QUORUM_AT_RISK and bool(problem.members) and doubted.issuperset(problem.members)

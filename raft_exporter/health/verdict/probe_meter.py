@@ -32,10 +32,10 @@ class ProbeMeter:
         """Return the present period of working or blocked writes. None if the probes can't tell.
 
         Normally, an outage needs failing probes through most voters. One failing probe is enough if no other
-        one works, and the sidecar is alone or the checks find an outage. For example, the last host that has
-        power has only its own probe. If that host was only cut off, the other sidecars report later that
-        their probes have worked all the time, and their period of working writes overrules the outage that
-        this sidecar has measured.
+        one works, and either the checks find an outage, or the sidecar finds no majority and lacks the
+        others' reports. For example, the last host that has power has only its own probe. If that host was
+        only cut off, the other sidecars report later that their probes have worked all the time, and their
+        period of working writes overrules the outage that this sidecar has measured.
 
         ``woke_at`` is the end of the sidecar's last start, pause or isolation.
         """
@@ -51,7 +51,8 @@ class ProbeMeter:
                 return None
             return Measurement(max(probes.worked[0], self._proven_until), probes.worked[1], work=True)
         counted_until = NEVER if self.latest is None else self.latest.end
-        # Count no time twice, and no time from before ``woke_at``: the other sidecars have counted that.
+        # Count no blocked time twice, and none from before this sidecar's last start, pause or isolation
+        # (``woke_at``): the other sidecars have counted that.
         self.blocked_seconds += max(now - max(since, counted_until, woke_at), 0.0)
         if self.latest is not None and (was_blocked or since <= counted_until):
             since = min(since, self.latest.start)

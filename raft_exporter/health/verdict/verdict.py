@@ -34,7 +34,7 @@ _NO_LEADER: Final = NO_LEADER.name, ""
 
 
 class Verdict(Struct, frozen=True, kw_only=True):
-    """The state of the cluster at one moment."""
+    """What the sidecars agree on at one moment: the leader, the quorum, the problems, and the writes."""
 
     leader: str | None
     has_leader: bool | None
@@ -50,9 +50,12 @@ class Verdict(Struct, frozen=True, kw_only=True):
     quorum: Quorum | None
     """The numbers of voters, and the failure tolerance. None if the members are unknown."""
     voters: Mapping[str, Voter]
-    """The agreed standing of each voter, and of each removed member that is not replaced yet."""
+    """Whether the cluster can rely on each voter, as the sidecars agree.
+
+    Removed members that are not replaced yet are included.
+    """
     problems: tuple[Problem, ...]
-    """The agreed problems that are firing or unverified, the most important first."""
+    """The agreed problems that are firing or not proven to have ended, the most important first."""
     pending: tuple[Problem, ...]
     alone: bool
     """Whether this sidecar finds no working majority, but too few other sidecars report to confirm that.
@@ -62,9 +65,16 @@ class Verdict(Struct, frozen=True, kw_only=True):
     suspected: tuple[Problem, ...]
     """The problems of this sidecar that only Prometheus can confirm, because it scrapes all sidecars."""
     suspected_quorum: Quorum | None
-    """The quorum for the metrics: ``quorum``, or this sidecar's own view while it is ``alone``."""
+    """The quorum for the metrics. It equals ``quorum``, unless too few other sidecars confirm an outage.
+
+    In that case (``alone``), it is this sidecar's own view.
+    """
     suspected_writes: bool | None
-    """Whether writes work, for the metrics: ``writes``, or this sidecar's own view while it is ``alone``."""
+    """Whether writes work, for the metrics.
+
+    It equals ``writes``, unless this sidecar finds no majority and too few others report (``alone``). It is
+    then this sidecar's own view.
+    """
     vote: Vote
 
     @property
@@ -108,13 +118,15 @@ def judge(
     *,
     probes: ProbedWrites,
 ) -> Verdict:
-    """Return the verdict at the time of the vote. This changes no state, so any request can call it.
+    """Return what the sidecars agree on at the time of the vote.
+
+    This changes no state, so any request can call it.
 
     ``own_voters`` and ``findings`` are what this sidecar sees by itself. The steps are:
 
-    1. Take the standings and the problems on which the sidecars agree.
+    1. Take the problems on which the sidecars agree, and their agreed rating of each voter.
     2. Drop each claim that lacks proof. Without proof of a lost quorum, the sidecar is ``alone``.
-    3. Add the ledger's unverified problems, unless the sidecar is alone.
+    3. Add the earlier problems that are not proven to have ended, unless the sidecar is alone.
     4. Decide whether there is a leader, and whether writes work.
     """
     voters, now, voter_input = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
@@ -132,11 +144,12 @@ def judge(
     is_denied = False
     if no_leader := proven.get(_NO_LEADER):
         commits = bool(vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum))
-        # The page about recurring interruptions stays between two of them, but writes work then.
+        # The page about recurring interruptions keeps firing between two interruptions, but writes work in
+        # that time.
         if no_leader.cause is RECURRING:
             proven[_NO_LEADER] = replace(no_leader, blocks_writes=not commits)
         elif commits and no_leader.cause is not SHORT_LIVED:
-            # The leader commits, so the problem is over. A check keeps firing for a moment after its
+            # The leader commits, so ``no_leader`` is over. A check keeps firing for a moment after its
             # condition has ended.
             del proven[_NO_LEADER]
         else:
@@ -169,7 +182,9 @@ def judge(
 
 
 def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
-    """Return an unverified problem, marked as blocking writes if it is an outage and the write probes fail.
+    """Mark a problem that is not proven to have ended as blocking writes, if the write probes fail.
+
+    This applies only to an outage. Any other problem is returned unchanged.
 
     No sidecar can see the cause of that outage any longer, but the probes prove that it goes on.
     """
@@ -186,7 +201,7 @@ def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
 
 
 def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[str, Voter]:
-    """Return the standings with each lost voter as unknown, unless its own sidecar reports it as down."""
+    """Return the voters with each lost one as unknown, unless its own sidecar reports it as down."""
     return {
         peer: UNPROVEN if voter.standing is Standing.LOST and not vote.is_down(peer) else voter
         for peer, voter in voters.items()
@@ -197,14 +212,15 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
     if check.meaning.restart is Restart.FIRST and vote.follows_successor(problem.peer):
-        # The member no longer leads. Its problem only keeps firing for a moment after the failover.
+        # The problem is about a leader that has been replaced. It only keeps firing for a moment after the
+        # failover.
         return False
     if check.needs_one_sidecar:
         return True
     if alone or check is WRITES_UNKNOWN:
         return False  # only Prometheus can confirm that no other sidecar knows better
     if check is QUORUM_LOST and not (quorum and quorum.lost):
-        return False  # the agreed standings still leave a majority
+        return False  # by the sidecars' agreed view of the voters, a majority remains
     if check.meaning.claims_no_majority:
         return vote.proves(problem.sidecars)
     return True

@@ -39,11 +39,12 @@ def is_most(votes: int, of: int) -> bool:
 
 
 class Vote:
-    """Counts the reports of all sidecars at the observed time ``now``. ``own`` is this sidecar's report.
+    """Counts the reports of all sidecars at the time ``now``. ``own`` is this sidecar's report.
 
     Reports are keyed by the id of the sender's node. There are three sets, each a subset of the previous one:
-    ``recent``, ``fresh`` and ``credible``. If this node was removed or is in another cluster, the sidecar
-    ignores the others' reports, and has no vote itself.
+    ``recent`` (younger than ``gone_after``), ``fresh`` (younger than ``suspect_after``) and ``credible``
+    (also not from an isolated node). If this node was removed or is in another cluster, the sidecar ignores
+    the others' reports, and has no vote itself.
     """
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
@@ -70,7 +71,10 @@ class Vote:
             for peer, received in self.fresh.items()
             if belongs and not received.report.isolated
         }
-        """The fresh reports of nodes that are not isolated. Only their sidecars have a full vote."""
+        """The reports that are younger than ``suspect_after``, and not from an isolated node.
+
+        Only their sidecars have a full vote.
+        """
         self._voters = {member.server.id for member in state.members.voters}
 
     def is_in_each_majority(self, members: Iterable[str]) -> bool:
@@ -120,9 +124,9 @@ class Vote:
         }
 
     def known_to(self, reporter: str) -> set[str]:
-        """Return the voters whose standing the sidecar of ``reporter`` knows, and ``reporter`` itself.
+        """Return the voters of which the sidecar of ``reporter`` knows whether they work, and ``reporter``.
 
-        The set is empty if that sidecar has no credible report.
+        The set is empty if that sidecar has no recent report, or if its node is isolated.
         """
         if reporter not in self.credible:
             return set()
@@ -149,7 +153,9 @@ class Vote:
         return winners[0] if len(winners) == 1 else None
 
     def voters(self, own: Mapping[str, Voter]) -> dict[str, Voter]:
-        """Return the agreed standing of each voter. ``own`` has the standings as this sidecar sees them.
+        """Return whether the cluster can rely on each voter, as the sidecars agree.
+
+        ``own`` has this sidecar's own view of each voter.
 
         A voter is lost if most sidecars that know about it report it as lost. A voter counts only if no
         sidecar of a working voter doubts it. Any other voter is at risk or unknown.
@@ -214,7 +220,7 @@ class Vote:
         pending if it has enough votes only together with the sidecars at which it is still pending.
 
         ``own`` are the problems of this sidecar, which have more details than a report. ``voters`` are the
-        agreed standings.
+        sidecars' agreed view of each voter.
         """
         pending = self._reporters(lambda received: received.assessment.confirming)
         without_quorum = self._without_quorum(voters)
@@ -260,9 +266,9 @@ class Vote:
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
 
     def _without_quorum(self, voters: Mapping[str, Voter]) -> set[str]:
-        """Return the sidecars that find the quorum lost, although the agreed standings leave a majority.
+        """Return the sidecars that find the quorum lost, although most sidecars see enough voters for one.
 
-        The set is empty if the standings confirm the loss.
+        The set is empty if the agreed view of the voters (``voters``) confirms the loss.
         """
         possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
         is_lost = possible < majority(len(self._voters))
@@ -288,8 +294,8 @@ class Vote:
         """
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
-        # A ballot depends on the members of the problem. Take them from the reports, and not from this
-        # sidecar's finding, so that each sidecar counts the same ballots.
+        # How a report counts as a vote depends on which members the problem is about. Take them from the
+        # reports, and not from this sidecar's finding, so that each sidecar counts the same votes.
         if problem.check.subject is Subject.CLUSTER:
             about = self._missed_by(sidecars) if problem.check.meaning.about_voters else []
             problem = replace(problem, members=about)
@@ -343,7 +349,10 @@ class Vote:
         return self._in_most(lists) or self._in_most([named for named in lists if self.leader not in named])
 
     def _in_most(self, lists: Sequence[Sequence[str]]) -> tuple[str, ...]:
-        """Return the sorted ids that are in more than half of the lists, and are members or vacant seats."""
+        """Return the sorted ids that are in more than half of the lists.
+
+        Only the ids of members count, and those of voters that have left and are not replaced yet.
+        """
         counts = Counter(peer for named in lists for peer in {*named} & self._state.expected)
         return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 
@@ -408,8 +417,8 @@ class Vote:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):
-            # The quorum is lost by now, so the report is from before the last failure. The ledger knows which
-            # voters the problem was about.
+            # The quorum is lost by now, so the report is from before the last failure. This sidecar's earlier
+            # record of the problem knows which voters the problem was about.
             return []
         return absent or sorted(
             set().union(*broken_links(VoterInput.of(self._state, self.now), self._voters))
@@ -454,7 +463,10 @@ class Vote:
 
     @cached_property
     def _opinions(self) -> dict[str, dict[str, Voter]]:
-        """The standings in the credible reports, by voter and then by reporter, without unknown ones."""
+        """What each sidecar reports about each voter, by voter and then by reporter.
+
+        Old reports, those of isolated nodes, and voters that the reporter knows nothing about are left out.
+        """
         found: dict[str, dict[str, Voter]] = defaultdict(dict)
         for reporter, received in self.credible.items():
             for row in received.assessment.voters:
@@ -465,10 +477,11 @@ class Vote:
         return dict(found)
 
     def _voter(self, peer: str, own: Voter, working: set[str]) -> Voter:
-        """Return the agreed standing of one voter. ``own`` is its standing as this sidecar sees it.
+        """Return whether the cluster can rely on one voter (its standing), as the sidecars agree.
 
-        ``working`` are the voters that are not lost. The standing of such a voter comes only from the
-        sidecars of working voters. If none of them has an opinion, the other sidecars' opinions are used.
+        ``own`` is this sidecar's own view of that voter. ``working`` are the voters that are not lost. Such a
+        voter is rated only by the sidecars of working voters. If none of them knows anything about it, the
+        other sidecars rate it.
         """
         opinions = self._opinions.get(peer)
         if not opinions or set(opinions.values()) == {own}:
@@ -478,7 +491,8 @@ class Vote:
         agreed = self._standing(trusted) if peer in working else _LOST
         if agreed == UNKNOWN_LOG:
             return agreed
-        # If this sidecar has the same standing, keep its reason, because a report has none.
+        # If this sidecar rates the voter as the vote does, keep its text with the reason, because a report
+        # has none.
         with_reason = own if own.standing is agreed.standing else agreed
         takes_part = is_most(sum(voter.takes_part for voter in trusted.values()), len(trusted))
         return replace(
@@ -486,7 +500,7 @@ class Vote:
         )
 
     def _standing(self, opinions: Mapping[str, Voter]) -> Voter:
-        """Return the standing of a voter that is not lost: the worst one among the sidecars' ``opinions``."""
+        """Return how far the cluster can rely on a voter that is not lost: the worst view of any sidecar."""
         doubting = [
             self._state.name_of(reporter) or "this node"
             for reporter, voter in opinions.items()
@@ -501,7 +515,7 @@ class Vote:
 
 
 def _agreed_absence(opinions: Mapping[str, Voter]) -> Absence | None:
-    """Return the most frequent kind of absence in the ``opinions``, if most of them miss the voter."""
+    """Return why a voter is missing, if most sidecars miss it: the reason that they report most often."""
     absences = [voter.absence for voter in opinions.values() if voter.absence]
     if not is_most(len(absences), len(opinions)):
         return None

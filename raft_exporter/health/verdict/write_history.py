@@ -46,7 +46,7 @@ class WritePeriod(Struct, frozen=True):
 
 
 class WriteSample(NamedTuple):
-    """What the verdict at the observed time ``at`` proves about the writes."""
+    """What the sidecars' verdict at the time ``at`` proves: writes ``work``, fail, or None if unknown."""
 
     at: float
     work: bool | None
@@ -63,7 +63,7 @@ class WriteSample(NamedTuple):
 
 
 def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader: bool) -> WriteSample:
-    """Return what a verdict proves about the writes at the observed time ``now``.
+    """Return what the sidecars' verdict proves about the writes at the time ``now``.
 
     ``sees_leader`` is whether this sidecar knows what the leader's sidecar detects. If it does not, only new
     commits prove that writes work.
@@ -78,7 +78,8 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
         # The sample stays unknown, because the write probes measure this period more exactly.
         return WriteSample(now, None, doubt=doubt)
     if verdict.vote.leader and any(problem.cause is SHORT_LIVED for problem in problems):
-        # The page stays until this leader has lasted, but it may already accept writes.
+        # The page about short-lived leaders keeps firing until the new leader has lasted. That leader may
+        # already accept writes, so the sample is unknown.
         return WriteSample(now, None, doubt=doubt)
     if verdict.has_leader is False:
         return WriteSample(now, False, limits.suspect_after, doubt)
@@ -128,7 +129,10 @@ class WriteHistory:
         self.measured = deque((*measured, *self.measured), maxlen=MAX_PERIODS)
 
     def add_measured(self, found: Measurement, offset: float) -> None:
-        """Add a period that the observer has measured. ``offset`` is Unix time minus observed time."""
+        """Add a period of working or blocked writes that the Go observer has measured.
+
+        ``offset`` converts its times from the sidecar's monotonic clock to Unix times.
+        """
         start, end = found.start + offset, found.end + offset
         last = self.measured[-1] if self.measured else None
         if last is None or start - last.end > MAX_GAP or last.end - end > MAX_GAP:
@@ -141,7 +145,9 @@ class WriteHistory:
             )
 
     def add_probed(self, found: Measurement, offset: float) -> None:
-        """Add a period that the write probes have measured. ``offset`` is Unix time minus observed time.
+        """Add a period of working or blocked writes that the write probes have measured.
+
+        ``offset`` converts its times from the sidecar's monotonic clock to Unix times.
 
         The period usually extends the last one, but can also overlap it.
         """

@@ -22,7 +22,7 @@ That is longer than two intervals between the observer's messages.
 
 
 class Measurement(NamedTuple):
-    """A period between two observed times, in which writes worked (``work``) or were blocked."""
+    """A period in which writes worked (``work``) or were blocked, by the sidecar's monotonic clock."""
 
     start: float
     end: float

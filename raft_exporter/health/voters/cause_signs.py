@@ -1,7 +1,8 @@
-"""Which signs each member has, such as an expired certificate or a host name that does not resolve.
+"""What the sidecars observe about why members fail, such as an expired certificate or a DNS failure.
 
-Often only one sidecar can observe a sign. So each sidecar puts its own signs into its report, and uses those
-of all others too. All sidecars then name the same cause in their alerts.
+Such an observation is called a sign. Often only one sidecar can observe it. So each sidecar puts its own
+signs into its report, and uses those of all others too. All sidecars then name the same cause in their
+alerts.
 """
 
 from __future__ import annotations
@@ -18,11 +19,14 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.voter_input import VoterInput
 
 ObservedSigns: TypeAlias = Mapping[tuple[str, str], Set[str]]
-"""For each pair of a member's id and a sign: the ids of the members whose sidecars observe that sign."""
+"""Which sidecars observe which fault (``Sign``) at which member.
+
+The key is a member's id and a sign. The value has the ids of the members whose sidecars observe that sign.
+"""
 
 
 def all_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -> ObservedSigns:
-    """Return the signs of this sidecar, and those in the recent reports."""
+    """Return the observed causes of failures (``Sign``), from this sidecar and from recent reports."""
     signs: dict[tuple[str, str], set[str]] = {
         key: {voter_input.own_id or ""} for key in own_signs(voter_input, sidecar, trends)
     }
@@ -33,7 +37,7 @@ def all_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
 
 
 def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iterator[tuple[str, Sign]]:
-    """Yield each member with a sign that this sidecar observes."""
+    """Yield each member with a fault that this sidecar observes, such as an expired certificate."""
     of_node = (
         sidecar.api_sign,
         Sign.NOT_JOINED if sidecar.has_not_joined else None,

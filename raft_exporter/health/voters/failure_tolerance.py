@@ -1,4 +1,4 @@
-"""The quorum and the failure tolerance that follow from the standings of the voters."""
+"""The quorum and the failure tolerance, which follow from the voters that the cluster can rely on."""
 
 from __future__ import annotations
 

@@ -98,7 +98,7 @@ def _returned_with_bad_certificate(voter_input: VoterInput, member: Member) -> b
 
 
 def certificate_signs(voter_input: VoterInput, peer: str) -> set[str]:
-    """Return the signs of a bad certificate that another member's sidecar reports about its own node."""
+    """Return what another member's sidecar reports as wrong with its own node's certificate."""
     received = voter_input.reports_within(voter_input.thresholds.suspect_after).get(peer)
     if received is None:
         return set()

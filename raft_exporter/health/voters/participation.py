@@ -111,8 +111,8 @@ def is_behind_firewall(voter_input: VoterInput, member: Member) -> bool:
         return member.detected.reason is Reason.REFUSED and _connects(contact, member.detected.since)
     if member.detected.reason is not Reason.MAIN_LOOP_SILENT:
         return runs_but_refuses(voter_input, member)
-    # This sidecar can't connect, so its probes have not tested the leader's main loop. The leader counts as
-    # hung only if the leader's own sidecar finds that.
+    # This sidecar can't connect to the leader, so its probes have not tested the leader's main loop. The
+    # leader counts as hung only if its own sidecar finds that.
     if member is voter_input.own:
         return not member.evidence.main_loop_stopped
     return contact is None or not contact.unanswered
@@ -122,7 +122,8 @@ def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a firewall on this host may be the only reason why a follower seems to have failed.
 
     The evidence is that the probes of the leader stopped connecting at the same moment, although the leader's
-    heartbeats still arrive. This applies only if there is no credible report that could decide it.
+    heartbeats still arrive. This applies only if there is no recent report of another sidecar that could
+    decide it.
     """
     leader, limits = voter_input.members.get(voter_input.leader.id or ""), voter_input.thresholds
     if leader is None or voter_input.credible:

@@ -34,7 +34,12 @@ A working follower applies an entry within this time, even if its source reports
 
 
 class Standing(StrEnum):
-    """Whether the cluster can rely on a voter to confirm writes, now and after another voter fails."""
+    """Whether the cluster can rely on a voter to confirm writes, now and after another voter fails.
+
+    With ``counts``, it can. With ``at_risk``, the voter may confirm writes, but does not add to the failure
+    tolerance. With ``lost``, there is evidence that the voter confirms no writes. With ``unknown``, the
+    sidecar can't see the voter's state or its log.
+    """
 
     COUNTS = "counts"
     AT_RISK = "at_risk"
@@ -59,7 +64,7 @@ class Absence(StrEnum):
 
 
 class Voter(Struct, frozen=True):
-    """The standing of one voter, and the reason for it. Overrides do not change it."""
+    """Whether the cluster can rely on one voter, and the reason if not. Overrides do not change it."""
 
     standing: Standing
     why: str = ""
@@ -79,7 +84,7 @@ class Voter(Struct, frozen=True):
 
 
 class MemberFaults(Struct, frozen=True):
-    """The faults of members that the health checks have found, and that lower a voter's standing."""
+    """The faults that the health checks have found, and that keep the cluster from relying on a voter."""
 
     without_entries: Collection[str] = ()
     full_disk: Collection[str] = ()
@@ -107,7 +112,7 @@ _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
 
 def voters_of(voter_input: VoterInput, log: LogHistory, faults: MemberFaults) -> dict[str, Voter]:
-    """Return the standing of each voter, by id.
+    """Return whether the cluster can rely on each voter, by id.
 
     A voter that the cluster has removed while it was down is included, and is lost until it is replaced.
     """
@@ -170,7 +175,7 @@ def _removed(voter_input: VoterInput, peer: str) -> Voter:
 
 
 def _voter(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
-    """Return the standing of one voter: first by its present state, and then by its recent past.
+    """Return whether the cluster can rely on one voter, by its present state and then its recent past.
 
     A voter that looks well at this moment is still at risk if it keeps crashing, or has only just returned.
     """
@@ -210,8 +215,8 @@ def _failure(voter_input: VoterInput, member: Member, log: LogHistory, faults: M
     # Check the lag too, because ``replication_stalled`` keeps firing for a HeartbeatTimeout after the member
     # has caught up.
     without_entries = peer in faults.without_entries and not keeps_up
-    # A member that has just returned may be restoring a snapshot, which looks like either of the next two
-    # faults.
+    # A member that has just returned may be restoring a snapshot, which looks like a stall, or like a log
+    # that gets no entries.
     if peer in log.returning and (detected.reason is Reason.MAIN_LOOP_SILENT or without_entries):
         return _lost(_NOT_CAUGHT_UP, Absence.CATCHING_UP)
     if detected.state is State.STALLED:
@@ -226,7 +231,7 @@ def _lost(why: str, absence: Absence) -> Voter:
 
 
 def _unless_refuted(failure: Voter, voter_input: VoterInput, member: Member, log: LogHistory) -> Voter:
-    """Return the standing ``failure``, or a better one if there is evidence that the voter takes part.
+    """Return ``failure``, or a better rating if evidence shows that the voter still works in Raft.
 
     Observed progress outweighs what refused probes or a full disk suggest.
     """
@@ -246,14 +251,15 @@ def _unless_refuted(failure: Voter, voter_input: VoterInput, member: Member, log
 
 
 def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: MemberFaults) -> Voter:
-    """Return the standing of a voter that shows no failure: it counts, is at risk, or is unknown."""
+    """Return whether a voter that shows no failure counts for the tolerance, is at risk, or is unknown."""
     peer, detected = member.server.id, member.detected.state
     if detected is State.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
     if detected is State.SUSPECT:
         return Voter(Standing.AT_RISK, "is suspect", _lasting_absence(peer, log, faults))
     if detected is State.ASYMMETRIC:
-        # If the leader fails, the two ends of the broken connection can't vote for each other.
+        # The member is at risk, because a connection to it is broken. If the leader fails, the two ends of
+        # that connection can't vote for each other.
         return Voter(
             Standing.AT_RISK,
             "is reachable from only some nodes",
@@ -271,7 +277,7 @@ def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: Mem
 
 
 def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
-    """Return the absence that a suspect voter keeps from the last update, or None if it was not missing.
+    """Return why a suspect voter was missing at the last update, or None if it was not missing.
 
     A missing voter that becomes suspect has not returned, so the timer for its page must keep running.
     """

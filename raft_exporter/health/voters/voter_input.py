@@ -19,7 +19,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 
 
 class VoterInput(Struct, frozen=True, kw_only=True):
-    """The members, the leader and the reports at the observed time ``now``."""
+    """The members, the leader and the reports at the time ``now``."""
 
     now: float
     thresholds: Thresholds
@@ -48,11 +48,11 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     """The last report of each other sidecar, of any age."""
     credible: Mapping[str, ReceivedReport]
     reported_leader: str | None
-    """The only member whose credible report says that it leads."""
+    """The member whose sidecar has lately reported that it leads. None if no member or several do."""
 
     @classmethod
     def of(cls, state: ClusterState, now: float) -> VoterInput:
-        """Return the input from the cluster state at the observed time ``now``."""
+        """Collect what is needed to rate the voters from the cluster state, at the time ``now``."""
         opinion, leader = state.recent_opinion(now), leadership(state, now)
         return cls(
             now=now,
