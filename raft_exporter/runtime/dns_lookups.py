@@ -38,7 +38,7 @@ class LookupThreads(ThreadPoolExecutor):
                 socket.gaierror(socket.EAI_AGAIN, f"{MAX_LOOKUPS} name lookups are already running")
             )
             return future
-        future.set_running_or_notify_cancel()  # it can't be cancelled from now on
+        future.set_running_or_notify_cancel()  # the future can't be cancelled after this call
 
         def run() -> _T:
             try:

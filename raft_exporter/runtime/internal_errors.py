@@ -21,7 +21,7 @@ class InternalErrors:
     def __init__(self) -> None:
         self.total = 0
         self._logged: dict[str, str] = {}
-        """The last error of each part that is failing."""
+        """The last error of each part of the sidecar that is failing, such as "metrics"."""
 
     @contextmanager
     def caught(self, part: str) -> Iterator[None]:

@@ -17,7 +17,7 @@ KINDS: Final = 256
 """The number of different messages that are counted separately. This program has about fifty."""
 
 _FAULT: Final = 200
-"""How many characters of an error's text are compared to tell two messages apart."""
+"""How many characters of an error's text are compared to tell two log messages apart."""
 
 
 class LogKey(NamedTuple):

@@ -126,7 +126,7 @@ class Output(logging.Handler):
 
     def _write(self, record: logging.LogRecord, level: int) -> None:
         self.written[logging.getLevelName(level).lower()] += 1
-        if sys.stderr is not None:  # it is None if the process was started without it
+        if sys.stderr is not None:  # sys.stderr is None if the process was started without it
             sys.stderr.write(f"{self.format(record)}\n")
             sys.stderr.flush()
 
@@ -188,7 +188,7 @@ def _logfmt(value: Value) -> str:
 
 
 def _escape(char: str) -> str:
-    # JSON's escape sequences, also for characters that JSON allows but that can break a terminal.
+    # Use JSON's escape sequences, also for characters that JSON allows but that can break a terminal.
     return char if char.isprintable() and char not in '"\\' else json.dumps(char)[1:-1]
 
 

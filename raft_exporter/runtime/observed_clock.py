@@ -22,7 +22,10 @@ class ObservedClock:
         self.limit = limit
 
     def read(self, real: float) -> float:
-        """Return the observed time in seconds since the start. ``real`` is the monotonic time."""
+        """Return the seconds since the start, without the sidecar's pauses.
+
+        ``real`` is the monotonic time.
+        """
         return self._observed + min(max(real - self._ticked_at, 0.0), self.limit)
 
     def was_paused(self, real: float) -> bool:
@@ -30,7 +33,7 @@ class ObservedClock:
         return real - self._ticked_at > self.limit
 
     def tick(self, real: float) -> float:
-        """Advance the clock to ``real`` and return the observed time."""
+        """Advance the clock to the monotonic time ``real``, and return its reading, which excludes pauses."""
         self._observed = self.read(real)
         self._ticked_at = max(real, self._ticked_at)
         return self._observed

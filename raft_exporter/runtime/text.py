@@ -42,7 +42,7 @@ def one_line(text: str) -> str:
 def is_text(text: str, limit: int) -> bool:
     """Return whether a text has 1 to ``limit`` characters, and no control characters."""
     return 1 <= len(text) <= limit and (
-        text.isprintable()  # the usual case, and much faster
+        text.isprintable()  # isprintable() decides the usual case, and is much faster
         or not any(unicodedata.category(char) in {"Cc", "Cs", "Zl", "Zp"} for char in text)
     )
 

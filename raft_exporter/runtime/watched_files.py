@@ -49,7 +49,8 @@ class WatchedFiles(Generic[T]):
 
     def refresh(self) -> None:
         """Read the files again if they have changed or could not be used. Raise the error of ``make``."""
-        state = state_of(self._paths)  # before reading, so that the next call notices a later change
+        # Take the state before reading, so that the next call notices a later change.
+        state = state_of(self._paths)
         if state != self._state or self._failed:
             self._state = state
             try:

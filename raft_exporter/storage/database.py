@@ -1,4 +1,4 @@
-"""The database: one SQLite file with the members, the roster, the overrides and the events.
+"""The database: one SQLite file with the members, the expected voters, the overrides and the events.
 
 Each function opens the file and closes it again, so that the file can be moved or deleted at any time. The
 column ``value`` has the complete value as JSON. The other columns are for people who use ``sqlite3 FILE``.
@@ -51,7 +51,7 @@ COMMIT;
 
 _WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
 _ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
-"""The statements that create the tables of the write periods and of the roster.
+"""The statements that create the tables of the write periods and of the expected voters (roster).
 
 These tables need no new schema version, because earlier releases ignore them.
 """
@@ -151,7 +151,7 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
-    """Return whether all voters of a stored roster are among the stored members.
+    """Return whether a stored list of the expected voters (roster) has only stored members.
 
     Releases before 0.5.0 update the members, but not the roster. So after a rollback, the roster can be
     outdated.
@@ -222,7 +222,10 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
 
 
 def extend_writes(path: Path, longer: WritePeriod) -> None:
-    """Replace the last stored write period with ``longer``. This is cheap: it changes one database page."""
+    """Replace the last stored period of working or blocked writes with ``longer``.
+
+    This is cheap: it changes one database page.
+    """
     with _opened(path) as connection:
         connection.execute(
             "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(longer),)

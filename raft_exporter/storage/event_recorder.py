@@ -53,7 +53,7 @@ class EventRecorder:
         self._record([self._entry(kind)])
 
     def record_states(self, transitions: Sequence[Transition], now: float) -> None:
-        """Record state changes of members at the observed time ``now``."""
+        """Record state changes of members at the time ``now``."""
         self._record([self._of(transition, now) for transition in transitions])
 
     def record_leader(self, state: ClusterState, now: float) -> None:
@@ -86,7 +86,7 @@ class EventRecorder:
         self._record([self._of_member(state, state.members[peer], now, address=new) for peer, new in moved])
 
     def raised(self, problems: Iterable[Problem]) -> None:
-        """Record that problems of the verdict began."""
+        """Record an event for each problem that has begun, as the sidecars agree."""
         self._record(
             [
                 self._check(EntryKind.CHECK_RAISED, problem, blocks_writes=problem.blocks_writes)
@@ -95,7 +95,7 @@ class EventRecorder:
         )
 
     def cleared(self, ended: Iterable[Problem]) -> None:
-        """Record that problems of the verdict ended."""
+        """Record an event for each problem that the sidecars had agreed on, and that has ended."""
         self._record(
             [
                 self._check(

@@ -58,7 +58,11 @@ class EntryKind(StrEnum):
 
 
 class Entry(Struct, frozen=True, omit_defaults=True):
-    """One event at the Unix time ``at``. In ``evidence``, times are ages in seconds."""
+    """One entry of the sidecar's event log, at the Unix time ``at``.
+
+    If a member's state has changed, ``evidence`` has what the sidecar knew about it then. Its times are ages
+    in seconds.
+    """
 
     id: int
     at: float
@@ -80,13 +84,16 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     leads: bool = False
     """The member is the new leader. The kind is ``state``, because released clients refuse unknown kinds."""
     leaderless_for: float | None = None
-    """For how many seconds before that this node had no leader that worked."""
+    """For a new leader: the seconds for which this node had no working leader before it."""
     replaced_by: str | None = None
     """The health check that replaced a cleared one. The problem is not solved then."""
     blocks_writes: bool | None = None
-    """The verdict whether a raised check blocks the writes. Null if too few sidecars have it."""
+    """For a problem that has begun: whether it blocks writes, as the sidecars agree.
+
+    Null if too few sidecars have the problem to tell.
+    """
     alerted_for: float | None = None
-    """How many seconds before its end a cleared check began to alert. Null if it did not."""
+    """For a problem that has ended: how many seconds before its end it began to alert. Null if it did not."""
     sealed: bool = False
     """The member's server has begun to report that it is sealed. The kind is ``state``."""
     address: str | None = None

@@ -29,7 +29,7 @@ _SEGMENTS: Final = 15
 _SEGMENT_SECONDS: Final = 60.0
 _SEGMENT_RECORDS: Final = 20_000
 _SEGMENT_BYTES: Final = 1 << 20
-"""Limits of one segment: observed seconds, records and compressed bytes."""
+"""The limits of one segment of the recorded evidence: its seconds, records and compressed bytes."""
 
 MAX_LINE: Final = 3 << 20
 """Maximum size of one record in bytes."""
@@ -38,13 +38,13 @@ Time = Annotated[float, Meta(ge=0, le=1e10)]
 """Unix time in seconds."""
 
 Observed = Annotated[float, Meta(ge=0, le=1e10)]
-"""Observed time in seconds since the start of the sidecar."""
+"""Seconds since the start of the sidecar, without the times in which it was paused."""
 
 Seconds = Annotated[float, Meta(gt=0, le=1e6)]
 
 
 class Began(Struct, frozen=True, tag="began", array_like=True):
-    """Records that the cluster state was created at the observed time ``at``, the Unix time ``wall``.
+    """Records that the cluster state was created at the time ``at`` (as a Unix time: ``wall``).
 
     The call is ``ClusterState(Thresholds.of(heartbeat_timeout, policy), static, at)``.
     """

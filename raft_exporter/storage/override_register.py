@@ -90,7 +90,7 @@ class Overrides:
         return {peer: as_it_applies(each) for peer, each in self._entries.items() if each.is_active(wall)}
 
     def entries(self) -> tuple[Override, ...]:
-        """Return all overrides, tombstones included."""
+        """Return all overrides, including the tombstones that record a cleared one."""
         return tuple(self._entries[peer] for peer in sorted(self._entries))
 
     def drop(self, wall: float, members: Collection[str] | None) -> bool:
@@ -116,8 +116,8 @@ def as_it_applies(override: Override) -> Override:
 def _replaces(new: Override, present: Override, wall: float) -> bool:
     """Return whether the override ``new`` wins over the ``present`` one of the same member."""
     if present.set_at > wall + _MAX_AHEAD >= new.set_at:
-        # The present one is from so far in the future that the other sidecars refuse it. It must not block
-        # all new overrides of this member until that time.
+        # The member's present override was set so far in the future that the other sidecars refuse it. It
+        # must not block all new overrides of this member until that time.
         return not present.is_active(wall) or new.set_at > wall - _JUST_SET
     # Test for equality first. Otherwise, equal overrides would be ordered by ends_at, which is None.
     return new.shared != present.shared and new.shared > present.shared

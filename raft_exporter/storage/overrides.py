@@ -38,7 +38,7 @@ class OverrideService:
         self._monotonic = monotonic
         self._overrides = Overrides()
         self._complete_since = wall()
-        """The Unix time since which this sidecar has kept every tombstone that it has received."""
+        """The Unix time since which this sidecar has kept every record of a cleared override (tombstone)."""
 
     def entries(self) -> tuple[Override, ...]:
         """Return all overrides, including cleared ones, for the other sidecars and the database."""
@@ -116,7 +116,8 @@ class OverrideService:
         """End the overrides that have expired, and the maintenances that are over.
 
         ``finished`` has the member and the ``set_at`` of each such maintenance. If ``members_known``, also
-        remove the overrides of servers that are not members and have no vacant seat.
+        remove the overrides of servers that are not members, except for former voters that are not replaced
+        yet.
         """
         self._end_expired()
         self._state.mutes.finish(finished)

@@ -122,7 +122,10 @@ class Store:
                 each.set_result(saved)
 
     async def _until_due(self, path: Path) -> None:
-        """Wait until a complete write is due. Meanwhile, keep the end of the last write period up to date."""
+        """Wait until everything has to be written to the database again.
+
+        Meanwhile, keep the stored end of the last period of working or blocked writes up to date.
+        """
         loop = asyncio.get_running_loop()
         due = loop.time() + (_RETRY_SECONDS if self.error else _SAVE_SECONDS)
         while True:
@@ -133,7 +136,10 @@ class Store:
                 return
 
     async def _extend_writes(self, path: Path) -> bool:
-        """Store the new end of the last write period. Return False if a complete write is needed instead."""
+        """Store the new end of the last period of working or blocked writes.
+
+        Return False if everything has to be written to the database instead.
+        """
         if self.error:
             return True
         try:
@@ -141,7 +147,7 @@ class Store:
             if last and stored and last.start == stored.start and last != stored:
                 await asyncio.to_thread(database.extend_writes, path, last)
                 self._last_period = last
-        except Exception:  # the complete write reports the error
+        except Exception:  # the caller then writes everything, which reports the error
             return False
         return last == self._last_period
 

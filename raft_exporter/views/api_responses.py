@@ -17,11 +17,11 @@ from raft_exporter.views.wording import sentence
 MAX_EVENTS: Final = 1000
 """The maximum number of events in one response."""
 NOT_USED: Final = "not used"
-"""The text of a check for an optional part that is not configured."""
+"""The text of a line of ``doctor`` about an optional feature that is not configured."""
 
 
 class Fault(Struct, frozen=True):
-    """An error response."""
+    """The response to a request that has failed. ``error`` says why."""
 
     error: str
 
@@ -45,14 +45,20 @@ def named_events(entries: Iterable[Entry], view: ClusterView) -> tuple[Event, ..
 
 
 class Events(Struct, frozen=True):
-    """Some events, oldest first. ``latest`` is the number of the latest event of all, 0 if there is none."""
+    """A part of the sidecar's event log, oldest first.
+
+    ``latest`` is the number of the newest event in the whole log, or 0 if the log is empty.
+    """
 
     entries: tuple[Event, ...]
     latest: int
 
 
 class WritePeriods(Struct, frozen=True):
-    """When writes worked or were blocked, oldest first. For each other time, the sidecar has no evidence."""
+    """The periods in which writes to the cluster worked or were blocked, oldest first.
+
+    For any time outside of these periods, the sidecar has no evidence.
+    """
 
     periods: tuple[WritePeriod, ...]
     measured: tuple[WritePeriod, ...] = ()
@@ -66,7 +72,10 @@ class Uptime(Struct, frozen=True):
 
 
 class ActiveOverride(Struct, frozen=True):
-    """An active override. ``set_at`` and ``expires_at`` are Unix times in seconds."""
+    """An operator's setting that mutes the alerts of the member ``peer``, or forces its shown ``state``.
+
+    ``set_at`` and ``expires_at`` are Unix times in seconds.
+    """
 
     peer: str
     state: str
@@ -99,15 +108,22 @@ class ActiveOverride(Struct, frozen=True):
 
 
 class ActiveOverrides(Struct, frozen=True, omit_defaults=True):
-    """All active overrides."""
+    """All overrides that are in effect. An override mutes a member's alerts, or forces its shown state."""
 
     overrides: tuple[ActiveOverride, ...]
     elsewhere: tuple[ActiveOverride, ...] = ()
-    """The overrides that only another sidecar has, which ``node`` names. They mute their members here too."""
+    """The overrides that only another sidecar has. They mute their members here too.
+
+    The field ``node`` of each one names that sidecar's node.
+    """
 
 
 class OverrideSet(Struct, frozen=True, omit_defaults=True):
-    """The override is active. If it is not ``stored``, it is lost when this sidecar restarts."""
+    """The response after an override was set.
+
+    The override is active. If ``stored`` is false, it is not in the database, and is lost when this sidecar
+    restarts.
+    """
 
     override: ActiveOverride
     stored: bool
@@ -116,7 +132,11 @@ class OverrideSet(Struct, frozen=True, omit_defaults=True):
 
 
 class OverrideCleared(Struct, frozen=True, omit_defaults=True):
-    """The override of ``peer`` is cleared. If this is not ``stored``, it can return after a restart."""
+    """The response after the override of the member ``peer`` was cleared.
+
+    If ``stored`` is false, the database does not have this change, and the override can return when the
+    sidecar restarts.
+    """
 
     peer: str
     stored: bool
@@ -124,7 +144,11 @@ class OverrideCleared(Struct, frozen=True, omit_defaults=True):
 
 
 class Check(Struct, frozen=True):
-    """One check. ``ok`` is null for an optional part that is not used. ``hint`` says how to fix or add it."""
+    """One check of the sidecar's set-up, which ``doctor`` prints as one line.
+
+    ``ok`` is null for an optional feature that is not used. ``hint`` says how to fix the fault, or how to add
+    the feature.
+    """
 
     name: str
     ok: bool | None
@@ -143,7 +167,11 @@ class TroubledServer(Struct, frozen=True):
 
 
 class Checkup(Struct, frozen=True, omit_defaults=True):
-    """All checks. ``troubled`` is missing while the server works, or if it is on another host."""
+    """The results of all checks of the sidecar's set-up, as ``doctor`` prints them.
+
+    ``troubled`` names the server whose log may show the cause of a problem. It is missing while the server
+    works, or if it is on another host.
+    """
 
     checks: tuple[Check, ...]
     troubled: TroubledServer | None = None

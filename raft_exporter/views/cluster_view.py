@@ -73,9 +73,10 @@ class NodeView(Struct, frozen=True):
 
 
 class QuorumView(Struct, frozen=True):
-    """The quorum. ``failure_tolerance`` is the number of voters that can still fail.
+    """The size of the cluster's quorum, and how many voters are online.
 
-    It is null while the state or the log of a voter is unknown, and negative only if the quorum is lost.
+    ``failure_tolerance`` is the number of voters that can still fail without stopping writes. It is null
+    while the state or the log of a voter is unknown, and negative only if the quorum is lost.
     """
 
     voters: int | None
@@ -91,7 +92,7 @@ class QuorumView(Struct, frozen=True):
 
     @classmethod
     def of(cls, quorum: Quorum | None, configuration_index: int | None, expected: int = 0) -> QuorumView:
-        """Create the view. ``quorum`` is None if no member is known."""
+        """Convert a quorum to its form in the API. ``quorum`` is None if no member is known."""
         if quorum is None:
             return cls(None, None, None, None, configuration_index)
         return cls(
@@ -107,7 +108,12 @@ class QuorumView(Struct, frozen=True):
 
 
 class SilenceView(Struct, frozen=True):
-    """Seconds since the last contact, by source. See the metric ``raft_peer_silence_seconds``."""
+    """The seconds since the last contact with a member, for each kind of contact. Null if it is unknown.
+
+    ``heartbeat`` is a Raft heartbeat, ``raft`` a sign of the member's main loop, and ``sidecar`` an answer of
+    its sidecar. ``report`` is a contact that another sidecar has reported, and ``any`` this sidecar's own
+    last contact of any kind. See the metric ``raft_peer_silence_seconds``.
+    """
 
     heartbeat: float | None
     raft: float | None
@@ -117,7 +123,7 @@ class SilenceView(Struct, frozen=True):
 
 
 class OverrideView(Struct, frozen=True):
-    """The active override of a member."""
+    """An operator's setting that mutes a member's alerts, or forces the ``state`` that is shown for it."""
 
     state: str
     reason: str
@@ -126,7 +132,7 @@ class OverrideView(Struct, frozen=True):
 
 
 class MemberView(Struct, frozen=True):
-    """One member.
+    """One member of the cluster, as this sidecar sees it.
 
     ``state`` is the state to show: that of the ``override``, or else the detected one (``judged_state``).
     ``reason`` and ``since_seconds`` belong to the detected state. ``removed`` means that the cluster removed
@@ -178,9 +184,10 @@ class MemberView(Struct, frozen=True):
 
 
 class SightView(Struct, frozen=True):
-    """The contact of one node with one member.
+    """The last contact of one node with one member, as that node's sidecar reports it.
 
-    ``seen`` means that it was younger than ``suspect_after`` when the node reported it.
+    ``seen`` means that the contact was more recent than the threshold ``suspect_after`` at the time of the
+    report. ``refused`` means that the member's Raft port is closed.
     """
 
     seen: bool
@@ -202,12 +209,14 @@ class ReporterView(Struct, frozen=True):
 
 
 class CheckView(Struct, frozen=True):
-    """A health check. ``peer`` is the id of the member that it is about, if it is about one.
+    """A problem: a health check that fails for the member ``peer``, or for the cluster if that is null.
 
-    If it is not active yet, ``active_in_seconds`` is the time until then, unless the problem ends.
     ``effect`` is the effect on writes, ``action`` the first thing to do, and ``runbook_url`` describes all
-    steps. An override of the member mutes the check: it raises no alert. If the problem is solved,
-    ``summary`` is in the past tense, and ``ends_in_seconds`` is the time until its alert ends.
+    steps. ``muted`` means that the problem raises no alert, for example because its member has an override.
+
+    If the problem is not active yet, ``active_in_seconds`` is the time until then, unless it ends first. If
+    the problem is solved, ``summary`` is in the past tense, and ``ends_in_seconds`` is the time until its
+    alert ends.
     """
 
     check: str
@@ -228,7 +237,7 @@ class CheckView(Struct, frozen=True):
     title: str = ""
     """The title of the notification: the effect, the members and the cause. Empty for a solved problem."""
     text: str = ""
-    """The notification's text between the title and the first step. Empty for a solved problem."""
+    """The notification's text between the title and the advice (``action``). Empty for a solved problem."""
     unverified: bool = False
     """Whether no sidecar can tell if the problem has ended. Its alert then keeps firing."""
     notifies_in_seconds: float = 0.0
@@ -243,9 +252,10 @@ class CheckView(Struct, frozen=True):
 
 
 class BlindSpot(Struct, frozen=True):
-    """Something that the sidecar can't see at the moment.
+    """Evidence that the sidecar can't see at the moment, such as the members' log positions.
 
-    The ``checks`` can't work without it, and ``setting`` says how to add it.
+    The health checks in ``checks`` can't work without it, and ``setting`` says how to give the sidecar a
+    source for it.
     """
 
     name: str
@@ -255,12 +265,16 @@ class BlindSpot(Struct, frozen=True):
 
 
 class HealthView(Struct, frozen=True):
-    """The verdict: the agreed problems, the most important first, and those being confirmed or ending.
+    """The health of the cluster, as the sidecars agree on it.
 
-    ``status`` is ``critical`` while writes are blocked or a critical check is not muted, else ``unknown`` if
-    the sidecar can't tell whether writes work, else ``warning`` for such a check. ``ok`` needs proof. Without
-    it, the status is ``unknown``, and the field ``unknown`` says why.
-    ``writes``: whether clients can write through most servers, null if that is unknown.
+    ``checks`` are the active problems, the most important first. Those in ``confirming`` have not lasted long
+    enough to be active. Those in ``ending`` are solved, but their alerts still fire.
+
+    ``status`` is ``critical`` while writes are blocked, or a critical problem is not muted. Otherwise, it is
+    ``unknown`` if the sidecar can't tell whether writes work, and else ``warning`` if any problem is not
+    muted. ``ok`` needs proof. Without it, the status is ``unknown``, and the field ``unknown`` says why.
+
+    ``writes`` is whether clients can write through most servers, or null if that is unknown.
     """
 
     status: str
@@ -281,9 +295,12 @@ class HealthView(Struct, frozen=True):
     headline: str = ""
     """``status``, except that ``ok`` becomes ``confirming`` or ``muted`` if there is such a problem."""
     effect: str = ""
-    """The effect: healthy, needs_attention, restarting, at_risk, writes_blocked or unknown."""
+    """What all problems together mean for the cluster, in one word.
+
+    It is healthy, needs_attention, restarting, at_risk, writes_blocked or unknown.
+    """
     suspected: CheckView | None = None
-    """The outage that this sidecar suspects while it is ``alone``. Null if it suspects none.
+    """The outage that this sidecar suspects, but that too few other sidecars confirm. Null if none.
 
     Lists show it first, in place of the text ``unknown`` and of ``node_isolated``. It changes neither
     ``status`` nor ``effect``.
@@ -293,7 +310,7 @@ class HealthView(Struct, frozen=True):
 
 
 class ClusterView(Struct, frozen=True):
-    """The cluster state of one sidecar."""
+    """What one sidecar knows about its cluster: its node, the quorum, the members and the problems."""
 
     version: str
     node: NodeView
@@ -313,7 +330,7 @@ class ClusterView(Struct, frozen=True):
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
-        """The leader's id, and whether there is a leader: by the verdict, or else as the node reports it."""
+        """The leader's id, and whether there is one: as the sidecars agree, or else as the node reports."""
         source = self.node if self.health.has_leader is None and not self.health.alone else self.health
         return source.leader, source.has_leader
 
@@ -327,7 +344,10 @@ def cluster_view(
     *,
     runbook: str = f"http://127.0.0.1{DEFAULT_LISTEN}{RUNBOOK_PATH}",
 ) -> ClusterView:
-    """Return the view at the observed time ``now`` and the Unix time ``wall``. Members are sorted by name."""
+    """Return the cluster state in the form that the API returns, with the members sorted by name.
+
+    ``now`` is the time of the sidecar's monotonic clock, and ``wall`` the same moment as a Unix time.
+    """
     names, checks = dict(state.names()), health or HealthChecks()
     verdict = checks.verdict(state, now)
     mutes = {
@@ -362,7 +382,10 @@ def cluster_view(
 
 
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
-    """Return the view of a member with what the verdict adds: its role, its standing, and its importance."""
+    """Return a member's API record with what the sidecars agree on about it.
+
+    That is its role, whether the cluster can rely on it, and what happens if it fails.
+    """
     voter, role = verdict.voters.get(member.id), member.role
     if not member.own and verdict.leader is not None:
         is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
@@ -475,7 +498,9 @@ def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem
 
 
 def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> str:
-    """Return the advice on how to meet a need. ``advice`` has the texts that are specific to this set-up.
+    """Return how to give the sidecar the evidence that a check needs.
+
+    ``advice`` has the texts that are specific to this set-up.
 
     Without such a text, the advice depends on whether the sidecar uses the node's API.
     """
@@ -484,7 +509,7 @@ def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> s
 
 
 def node_view(state: ClusterState, now: float, system: str | None = None) -> NodeView:
-    """Return the view of the node."""
+    """Return the state of the node beside this sidecar, in the form that the API returns."""
     node, status, own = state.node, state.recent_status(now), state.own
     if own is not None:
         term, last_log_index = readings.term(state, own, now), readings.last_log_index(own, now)
@@ -524,7 +549,7 @@ def _is_up(state: ClusterState, now: float) -> bool:
 
 
 def member_view(state: ClusterState, peer: str, name: str, now: float, wall: float) -> MemberView:
-    """Return the view of the member with this id and name."""
+    """Return the state of the member with this id and name, in the form that the API returns."""
     member, override = state.members[peer], state.overrides.get(peer)
     detected, evidence, heard_at = member.detected, member.evidence, member.heard_at
     # A closed probe also counts as a contact here, because a process that closes the probes may still store
@@ -571,7 +596,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
 
 
 def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[ReporterView, ...]:
-    """Return a view for this node and for each sidecar that has reported, sorted by name."""
+    """Return which members each node reaches: for this node and each sidecar that has reported, by name."""
     received = state.reports.latest()
     own = state.report(now)
     if own is not None:

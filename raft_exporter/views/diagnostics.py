@@ -58,7 +58,7 @@ class DiagnosticsInput(Struct, frozen=True):
     kind: str | None
     """The system that the node belongs to, such as ``consul``. None if it is unknown."""
     hints: Mapping[str, str]
-    """A hint for each API endpoint that is not available."""
+    """For each endpoint of the node's API that is not available: advice on how to fix that."""
     node_error: str
     """The last error of the node's API. Empty if there was none."""
     sources: tuple[str, ...]
@@ -69,7 +69,7 @@ class DiagnosticsInput(Struct, frozen=True):
     clocks: Mapping[str, float]
     """By how many seconds the clock of each member's sidecar is ahead."""
     silent_sidecars: Mapping[str, str]
-    """A hint for each sidecar whose last answer was not a valid report."""
+    """For each sidecar whose last answer was not a valid report: advice on how to fix that."""
     missing_sources: Mapping[Need, Sequence[HealthCheck]]
     """What the sidecar can't see, and the health checks that need it."""
     store: str | None
@@ -81,7 +81,10 @@ class DiagnosticsInput(Struct, frozen=True):
     readings: Mapping[str, str] = {}
     """For a program with a described status endpoint: the value that was read for each field."""
     advice: Mapping[str, str] = {}
-    """The advice on how to meet a need on this system, by the need's name, if it is not the usual one."""
+    """How to get missing evidence on this system, where that differs from the usual advice.
+
+    The keys are the names of the needs in ``health/checks/needs.py``.
+    """
     certificate_files: Sequence[CertificateFile] = ()
     unreadable_files: Mapping[str, str] = {}
     """The path and the error of each configured file that the sidecar can't open, by its key."""
@@ -119,10 +122,10 @@ _UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
 def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checkup:
-    """Run all checks at the observed time ``now``.
+    """Run all checks of the sidecar's set-up for ``doctor``, at the time ``now``.
 
-    If the API fails, the checks that depend on it give no advice of their own, so that one fault has one
-    hint.
+    If the API fails, the checks that depend on it give no advice of their own, so that one fault gets one
+    piece of advice.
     """
     api = list(_api(state, around))
     api_fails = any(check.ok is False for check in api)
@@ -225,15 +228,15 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     hints = dict(around.hints)
     not_found = hints.pop("API", "")
     if state.node.id is None:
-        # The check "node" already shows this hint.
+        # The check "node" already shows the advice about the unknown id.
         hints.pop("id", None)
     has_source = state.knows_members or state.node.id is not None or "observer" in around.sources
     if state.inputs.up.get("node"):
         yield Check("API", True, "connected")
     elif "node" in around.sources:
         yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
-        # Omit the hints about fields and endpoints. They come from the API's last answer, and may be
-        # outdated.
+        # While the API is down, omit the advice about its fields and endpoints. It comes from the API's last
+        # answer, and may be outdated.
         return
     elif state.inputs.up.get("observer") or (_had_observer(state) and not not_found):
         yield Check("API", None, NOT_USED)
@@ -249,7 +252,8 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         yield Check("load", None, around.backing_off, hint)
     metrics = class_of(around.kind).metrics_path
     if isinstance(hints.get(metrics), OptionalHint) and "telemetry" not in around.sources:
-        # The check "telemetry" already says how to add that source.
+        # Drop the advice about the server's metrics endpoint: the check "telemetry" already says how to add
+        # that source.
         del hints[metrics]
     for endpoint, hint in sorted(hints.items()):
         result = None if isinstance(hint, OptionalHint) else False
@@ -268,7 +272,7 @@ def _had_observer(state: ClusterState) -> bool:
 
 
 def _source(source: str, state: ClusterState, around: DiagnosticsInput) -> Check:
-    """Return the check of the observer or the telemetry."""
+    """Return the line of ``doctor`` about one source: the Go observer, or the telemetry."""
     up = state.inputs.up
     if source == "observer" and around.observer_trouble and "node" not in around.sources:
         text = "connected, but another node wants to connect too" if up.get(source) else "can't connect"
@@ -317,7 +321,7 @@ def _rejected(state: ClusterState, source: str) -> str:
 
 
 def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
-    """Yield the checks of each member: its Raft port, its sidecar, its list of members, and its clock."""
+    """Yield the lines of ``doctor`` about each member: Raft port, sidecar, list of members, and clock."""
     if reaches_only_api(state, now, is_remote=around.server is None):
         yield Check("Raft ports", False, ONLY_API, MOVE_SIDECAR)
         return
@@ -425,9 +429,9 @@ def _raft_port(
 
 
 def _lost_address(port: Check, own: Member) -> Check:
-    """Return the check of this node's own Raft port if it gives no answer, with a hint that fits.
+    """Return the line of ``doctor`` for this node's own Raft port if it gives no answer.
 
-    The usual hint is to check the host. But this host is up, so it has probably lost its address.
+    The usual advice is to check the host. But this host is up, so it has probably lost its address.
     """
     hint = (
         f"check that this host still has the address {host_of(own.server.address)}: "
@@ -437,7 +441,7 @@ def _lost_address(port: Check, own: Member) -> Check:
 
 
 def _without_port(name: str, member: Member) -> Check:
-    """Return the check of a member whose Raft address has no port, and so can't be probed."""
+    """Return the line of ``doctor`` for a member whose Raft address has no port, and so can't be probed."""
     text, detected = f"the address {member.server.address} has no port", member.detected
     if detected.state in {State.OFFLINE, State.STALLED}:
         hint = "check that the service runs, and read its log"
@@ -446,7 +450,7 @@ def _without_port(name: str, member: Member) -> Check:
 
 
 def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds: Thresholds) -> Check:
-    """Return the failed check of a Raft port, with the most likely reason."""
+    """Return the line of ``doctor`` for a Raft port that fails the probes, with the most likely reason."""
     evidence = member.evidence
     if member.other_id:
         hint = "correct the id of the member in the configuration of this sidecar"
@@ -480,8 +484,8 @@ def _missing_sources(
 ) -> Iterator[Check]:
     """Yield a note for each kind of evidence that the sidecar lacks, with the setting that adds it.
 
-    The needs that this system can't meet share one note. The needs that only wait for a working API share
-    another note.
+    All evidence that this system can't deliver shares one note. All evidence that only waits for a working
+    API shares another one.
     """
     waiting: list[str] = []
     unsupported: list[str] = []

@@ -25,14 +25,14 @@ RUNBOOK_PATH = "/page/runbook.html"
 
 
 class TargetGroup(Struct, frozen=True):
-    """The sidecar of one member, with labels for relabeling."""
+    """One target for Prometheus' HTTP service discovery: a member's sidecar, with labels for relabeling."""
 
     targets: tuple[str, ...]
     labels: dict[str, str]
 
 
 def target_groups(state: ClusterState, urls: Mapping[str, str]) -> tuple[TargetGroup, ...] | None:
-    """Return a group for each member whose sidecar's base URL is in ``urls``, sorted by id.
+    """Return a service discovery target for each member whose sidecar's URL is in ``urls``, sorted by id.
 
     The result is None while the members are unknown, and the request then fails. Prometheus keeps its targets
     after a failed request, whereas an incomplete list would remove some of them.
@@ -48,7 +48,7 @@ def target_groups(state: ClusterState, urls: Mapping[str, str]) -> tuple[TargetG
 def with_own_address(
     groups: Sequence[TargetGroup], own: str | None, config: Config, asked_at: str
 ) -> Sequence[TargetGroup]:
-    """Return the groups, with a corrected address for the sidecar of the member ``own``.
+    """Return the service discovery targets, with a corrected address for this sidecar (member ``own``).
 
     If this sidecar listens on a port other than the one in the default ``reports.url``, its address in
     ``groups`` does not work. ``asked_at``, the base URL that the request has used, then replaces it.

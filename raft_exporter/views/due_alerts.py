@@ -85,7 +85,7 @@ def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueA
 
 
 def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
-    """Return the alerts by key. A problem that returns while its alert is still held stays one alert."""
+    """Return the alerts by check and member. A problem that returns while its alert fires stays one alert."""
     found: dict[Key, list[DueAlert]] = defaultdict(list)
     for alert in sorted(alerts, key=attrgetter("at")):
         same = found[alert.key]

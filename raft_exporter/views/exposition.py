@@ -56,11 +56,11 @@ _WHILE_ACTIVE_IF_SMALL: Final = _WHILE_ACTIVE | {
 class Exposition:
     """All metrics of a sidecar.
 
-    ``now`` returns the observed time, ``perf`` a monotonic time, ``wall`` the Unix time, ``lag`` the delay of
-    the event loop, all in seconds. ``store_errors`` returns the number of database errors, ``kind`` the
-    system that the node belongs to, and ``reloads`` the result of the last configuration reload.
-    ``better_url`` returns the URL of another sidecar if notifications should link to that one, and else an
-    empty text. ``write_probe`` returns the write probe, or None if the probe is off.
+    ``now`` returns the time of the cluster state's clock, ``perf`` a monotonic time, ``wall`` the Unix time,
+    ``lag`` the delay of the event loop, all in seconds. ``store_errors`` returns the number of database
+    errors, ``kind`` the system that the node belongs to, and ``reloads`` the result of the last configuration
+    reload. ``better_url`` returns the URL of another sidecar if notifications should link to that one, and
+    else an empty text. ``write_probe`` returns the write probe, or None if the probe is off.
     """
 
     def __init__(
@@ -113,8 +113,8 @@ class Exposition:
 
         with INTERNAL_ERRORS.caught("metrics"):
             return rendered(self.collect(small=small, url=url))
-        # After an error, export none of the cluster's metrics. A partial set would look like the end of its
-        # problems.
+        # After an internal error, export none of the cluster's metrics. With a partial set, the cluster's
+        # problems would seem to have ended.
         return rendered([_internal_errors(url)])
 
     def collect(self, *, small: bool = False, url: str = "") -> Iterator[Family]:
@@ -214,8 +214,8 @@ class Exposition:
             for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
-        # Even the small set needs the 0 of node_isolated: the rules of earlier releases use that series to
-        # detect a lost quorum.
+        # Even the small set of series (``?series=small``) needs the 0 of node_isolated: the rules of earlier
+        # releases use that series to detect a lost quorum.
         zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()

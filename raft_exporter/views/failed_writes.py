@@ -16,9 +16,10 @@ from raft_exporter.health.verdict.verdict import Verdict
 
 
 class FailedWrites(Struct, frozen=True):
-    """The write probes have failed for ``since_seconds``.
+    """Since when the write probes fail (``since_seconds``), and through which servers.
 
-    ``through`` is "most servers". If the sidecar is alone, it is the name of its own server.
+    ``through`` is "most servers". If the sidecar finds no majority, and too few other sidecars report, it is
+    the name of the sidecar's own server.
     """
 
     through: str
@@ -28,7 +29,8 @@ class FailedWrites(Struct, frozen=True):
 def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -> FailedWrites | None:
     """Return since when the write probes fail, and through which servers. None if they prove no failure.
 
-    They must fail through most servers, or through this server while its sidecar is alone.
+    They must fail through most servers, or through this server while its sidecar finds no majority and lacks
+    the other sidecars' reports.
     """
     own = health.sidecar.write_probe
     if verdict.probes.failing_since is not None:

@@ -148,7 +148,10 @@ def _between_leaders(
 
 
 def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
-    """Return the impact, with the unknown times that lie within the ``proven`` outages counted as blocked."""
+    """Return when writes were blocked or unknown, with the ``proven`` outages counted as blocked.
+
+    Only unknown times that lie within those outages change.
+    """
     unknown = without(found.unknown, proven)
     return Impact(union([*found.blocked, *without(found.unknown, unknown)]), unknown)
 
@@ -156,16 +159,17 @@ def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
 def _dated(period: Period, pauses: Sequence[Span]) -> Period:
     """Return the period of a problem about a missing majority, corrected by what all sidecars saw.
 
-    This applies if the problem was raised during a pause. No sidecar saw a leader then, so no sidecar
-    overruled a suspicion, and even a suspected problem has alerted. The problem also can't have begun much
-    earlier than its pause.
+    This applies if the problem was raised during one of the ``pauses``, the times without a working leader.
+    No sidecar saw a leader then, so no sidecar overruled a suspicion, and even a suspected problem has
+    alerted. The problem also can't have begun much earlier than its pause.
     """
     pause = pause_at(pauses, period.raised.at)
     if pause is None or period.raised.check not in _NO_MAJORITY:
         return period
     if period.raised.check == NODE_ISOLATED.name or period.raised.blocks_writes is None:
         period = replace(period, alerted=period.raised.at)
-    # If pauses recur, the problem can have begun in an earlier pause than the one in which it was raised.
+    # If writes stop repeatedly, the problem can have begun in an earlier interruption than the one in which
+    # it was raised.
     first = pauses[bisect_left(pauses, min(period.began, pause[1]), key=itemgetter(1))]
     return replace(period, began=max(period.began, first[0] - MAX_GAP))
 
@@ -312,7 +316,7 @@ def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[floa
 
 
 def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:
-    """Yield the restarts of sidecars in or just after a pause. They show when a host has returned."""
+    """Yield the restarts of sidecars during or just after an outage. They show when a host has returned."""
     for reporter, own in events.items():
         for event in own[1:]:
             if event.kind is EntryKind.STARTED and (
@@ -326,7 +330,7 @@ def _of_alerts(
 ) -> Iterator[tuple[float, str]]:
     """Yield the timeline's entries for each alert that was due, and for its repair.
 
-    An alert about writes counts as solved only when its pause is over.
+    An alert about writes counts as solved only when a sidecar sees a working leader again.
     """
     for alert in alerts:
         first, last = alert.problems[0], max(alert.problems, key=lambda period: period.span[1])
@@ -334,7 +338,8 @@ def _of_alerts(
         if alert.check.is_about_writes and (pause := pause_at(pauses, alert.at)):
             began, end = min(began, pause[0]), max(end, pause[1])
         yield alert.at, f"alert after {duration(alert.at - began)}: {_summary(first, until)}"
-        # The end of an isolation has an entry of its own in the timeline.
+        # A node's isolation gets no "solved" entry here, because its end has an entry of its own in the
+        # timeline.
         if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:
             yield end, f"solved after {duration(end - began)}: {_past(last)}"
 

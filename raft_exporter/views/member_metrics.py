@@ -41,7 +41,10 @@ class MemberMetrics:
         self._heartbeats, self._heartbeats_at = 0, NEVER
 
     def collect(self, now: float, wall: float, *, small: bool) -> Iterator[Family]:
-        """Yield the metrics at the observed time ``now`` and the Unix time ``wall``."""
+        """Yield the members' metrics.
+
+        ``now`` is the time of the cluster state's clock, ``wall`` the Unix time.
+        """
         rows: _Rows = {metric: [] for metric in _OF_PEERS}
         state, named, led_lately = self._state, self._named(now), self._led_lately(now)
         autopilot = dict(state.recent_opinion(now).autopilot)
@@ -106,8 +109,8 @@ def _add_state(rows: _Rows, view: MemberView, *, small: bool) -> None:
 
 def _add_override(rows: _Rows, peer: str, override: Override | None, *, small: bool) -> None:
     forced = override.state if override else ""
-    # Even the small set needs one series with a 0. The alert rules of earlier releases use it to count the
-    # lost voters that have no override.
+    # Even the small set of series needs one ``raft_peer_override`` with a 0 for each member. The alert rules
+    # of earlier releases use it to count the lost voters that have no override.
     rows[metrics.PEER_OVERRIDE] += one_of((forced or IGNORE,) if small else FORCED, forced, peer)
     if override:
         rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))

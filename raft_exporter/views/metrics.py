@@ -175,8 +175,8 @@ NODE_THREAD_SATURATION: Final = Metric(
     f"Share of time that a hashicorp/raft thread is busy. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
-# The metrics from here to ``ALONE`` export the verdict, and the alert rules read most of them. Their labels
-# have a prefix, so that no label of a target collides with them.
+# The metrics from here to ``ALONE`` export what the sidecars agree on, and the alert rules read most of them.
+# Their labels have a prefix, so that no label of a target collides with them.
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
@@ -279,7 +279,8 @@ HEALTH_CHECK: Final = Metric(
     "or empty.",
     ("check", "peer"),
 )
-# The name begins with raft_cluster_, so that it passes the metric filters that earlier releases recommend.
+# This metric's name begins with raft_cluster_, so that it passes the metric filters that earlier releases
+# recommend.
 HEALTH_CHECK_ACTIVE: Final = Metric(
     "raft_cluster_check_active",
     _G,

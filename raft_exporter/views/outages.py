@@ -1,4 +1,7 @@
-"""Groups the pauses of an incident report into outages, each with a duration and the pages that were due."""
+"""Groups the times without a working leader into outages, for the incident report.
+
+Each outage has a duration, and the pages that were due.
+"""
 
 from __future__ import annotations
 
@@ -27,17 +30,17 @@ class Outage(NamedTuple):
 
     pauses: Sequence[Span]
     proven: Sequence[Span]
-    """The parts of the pauses in which the sidecars have evidence that writes were blocked."""
+    """The parts of the outage in which the sidecars have evidence that writes were blocked."""
     pages: Sequence[DueAlert]
 
     @property
     def seconds(self) -> float:
-        """The total length of the pauses."""
+        """The total seconds in which no sidecar saw a working leader during this outage."""
         return _length(self.pauses)
 
     @property
     def span(self) -> Span:
-        """From the start of the first pause to the end of the last one."""
+        """The Unix times at which the outage began and ended, including any breaks in which writes worked."""
         return self.pauses[0][0], self.pauses[-1][1]
 
     def sentence(self, until: float) -> str:

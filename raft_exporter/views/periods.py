@@ -39,7 +39,10 @@ class Period(Struct, frozen=True):
 
 
 def pause_at(pauses: Sequence[Span], at: float) -> Span | None:
-    """Return the pause that contains the Unix time ``at``, or None. ``pauses`` must be sorted."""
+    """Return the time without a working leader that contains the Unix time ``at``, or None.
+
+    ``pauses`` are all such times, and must be sorted.
+    """
     position = bisect_right(pauses, at, key=itemgetter(0))
     return pauses[position - 1] if position and at <= pauses[position - 1][1] else None
 

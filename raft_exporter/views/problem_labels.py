@@ -36,7 +36,10 @@ It does not match a number in a name such as vault-2 or in an address, or a coun
 
 
 class SteadyTexts:
-    """Keeps the text of each problem for a while, if only its figures change."""
+    """Keeps the exported text of each problem the same for a while, if only the numbers in it change.
+
+    Each new label value would start a new series in Prometheus.
+    """
 
     def __init__(self, state: ClusterState) -> None:
         self._state = state
@@ -48,7 +51,10 @@ class SteadyTexts:
         """
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
-        """Return ``texts`` for export at the observed time ``now``: shortened, and with steady numbers."""
+        """Return the problems' ``texts`` as label values at the time ``now``.
+
+        They are shortened. If only the numbers in a text have changed, the earlier text is kept for a while.
+        """
         before, self._shown = self._shown, {}
         # A member's name can be a number, and must not be mistaken for a figure that changes.
         names = set(self._state.names().values()) if texts else set()

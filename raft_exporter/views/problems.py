@@ -1,4 +1,4 @@
-"""Puts the problems of a health view into words, so that all commands and the report show the same text."""
+"""Puts the problems from the API into words, so that all commands and the report show the same text."""
 
 from __future__ import annotations
 

@@ -12,7 +12,10 @@ _HOUR: Final = 3600.0
 
 
 class RecentWrites(Struct, frozen=True, order=True):
-    """Between these Unix times, writes were ``accepted`` or ``blocked``."""
+    """A period of the last hour in which the cluster's writes were ``accepted`` or ``blocked``.
+
+    ``start`` and ``end`` are Unix times.
+    """
 
     start: float
     end: float

@@ -113,7 +113,7 @@ def _state(moment: Moment) -> str | None:
 
 
 def _is_news(state: str, last_state: str | None, event: Event) -> bool:
-    """Return whether a member's ``state`` deserves a row, given the ``last_state`` in its last row."""
+    """Return whether a member's ``state`` deserves a row in the timeline, given the one in its last row."""
     if last_state == EntryKind.LEFT:
         return state == EntryKind.JOINED
     if state == State.ONLINE and last_state in {None, EntryKind.JOINED}:

@@ -25,7 +25,7 @@ from raft_exporter.views.text_format import Family, Sample
 
 
 class VerdictMetrics:
-    """The verdict of one sidecar as gauges."""
+    """Exports what the sidecars agree on, as the gauges that the alert rules read."""
 
     def __init__(
         self, state: ClusterState, health: HealthChecks, better_url: Callable[[], str] = str
@@ -53,8 +53,8 @@ class VerdictMetrics:
         # would mean "solved".
         if witness <= Witness.ALONE:
             self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
-        # The link is a label, so a new link starts a new series. Add the link before the ended series are
-        # looked up, so that the series with the old link ends with a 0.
+        # The URL of the sidecar that notifications link to is a label, so a new link starts a new series. Add
+        # the link before the ended series are looked up, so that the series with the old link ends with a 0.
         link = self._better_url()
         alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
         with_zeros = self._ended_alerts.added_to(alerts, now)
@@ -88,8 +88,8 @@ class VerdictMetrics:
         """Return the sample of ``raft_cluster_alone`` if this server seems to be a cluster by itself.
 
         There are two cases: the server is the only member and leads, or its members are unknown because it
-        rejects the token. A rejected token is a sign because a server that was initialized separately does
-        not know the token of the real cluster.
+        rejects the token. A rejected token suggests that, because a server that was initialized separately
+        does not know the token of the real cluster.
         """
         state = self._state
         cluster_id = state.recent_opinion(now).cluster_id
@@ -100,7 +100,10 @@ class VerdictMetrics:
         return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
     def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
-        """Yield the samples of ``raft_cluster_alert``, and then the outvoted problems, without the link."""
+        """Yield the samples of ``raft_cluster_alert``, without the label that has the sidecar's URL.
+
+        The alerts come first, and then this sidecar's problems that the other sidecars do not confirm.
+        """
         exported = self._health.exported.series
         titles = self._titles.of({key: series.problem.title for key, series in exported.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in exported.items()}, now)
@@ -124,10 +127,11 @@ class VerdictMetrics:
 
 
 def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
-    """Return whether ``whole`` may be named in the label ``raft_part_of`` of ``part``.
+    """Return whether the alert ``whole`` may stand for the incident of the alert ``part``.
 
-    A problem that goes on is not a part of one that has ended. Neither is a proven problem a part of a
-    suspicion, which other sidecars can overrule, and no problem is a part of ``writes_unknown``.
+    If so, it can be named in the label ``raft_part_of`` of ``part``. An alert whose problem has ended can't
+    stand for one that goes on. A suspicion, which other sidecars can overrule, can't stand for a proven
+    problem. ``writes_unknown`` stands for no other problem.
     """
     is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.meaning.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)
@@ -135,7 +139,7 @@ def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
 
 @lru_cache
 def _in_two_labels(step: str) -> tuple[str, str]:
-    """Split a step between two words, into the values of the labels ``raft_step`` and ``raft_more``."""
+    """Split an alert's advice between two words, into the labels ``raft_step`` and ``raft_more``."""
     first, *rest = textwrap.wrap(step, LABEL_LENGTH, break_on_hyphens=False)
     return first, short(" ".join(rest))
 

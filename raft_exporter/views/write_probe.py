@@ -20,7 +20,7 @@ _TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exp
 def write_probe_checks(
     probe: WriteProbe | None, system: str | None, state: ClusterState, now: float
 ) -> Iterator[Check]:
-    """Yield the check of the write probe. ``probe`` is None if the probe is off.
+    """Yield the line of ``doctor`` about the write probe. ``probe`` is None if the probe is off.
 
     If the probe is off, the check is a hint to turn it on, and appears only if ``system`` supports the probe.
     """

@@ -68,7 +68,7 @@ class Origin(NamedTuple):
     cluster: str | None = None
     namespace: str = ""
     url: str = ""
-    """The base URL of the sidecar that the links lead to."""
+    """The base URL of the sidecar that the links in notifications lead to."""
 
     @property
     def labels(self) -> dict[str, str]:
@@ -98,7 +98,7 @@ class Origin(NamedTuple):
 def alerts_of(
     exported: ExportedAlerts, state: ClusterState, origin: Origin, now: float, wall: float
 ) -> list[dict[str, Any]]:
-    """Return the alerts of a sidecar at the observed time ``now``."""
+    """Return this sidecar's alerts at the time ``now``, in the format of Alertmanager's API."""
     return [alert(series, origin, now, wall) for series in exported.for_alertmanager(state)]
 
 
@@ -116,8 +116,8 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "peer": problem.peer_label,
         "severity": check.severity,
     }
-    # The alert of a suspicion is not kept after its problem ends. The suspicion may be false, and its alert
-    # would then inhibit real alerts from sidecars that do not know of it.
+    # If this sidecar only suspects a problem, its alert is not kept after the problem ends. The suspicion may
+    # be false, and its alert would then inhibit real alerts from sidecars that do not know of it.
     held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.delivery.keep_firing
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)

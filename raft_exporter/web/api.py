@@ -73,7 +73,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
     unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
-    """Returns the answer in place of a report, while the node's id is unknown."""
+    """Returns what the sidecar answers to a request for its report, while the node's id is unknown."""
     introduce: Callable[[str], object] = str
     """Takes the request header in which another sidecar says which member it expects beside this one.
 
@@ -91,7 +91,7 @@ LAST_NUMBER: Final = 2**63 - 1
 
 
 class WantedOverride(Struct, forbid_unknown_fields=True):
-    """The body of a request that sets an override."""
+    """The body of a request that sets an override, which mutes a member or forces its shown state."""
 
     state: str
     reason: str
@@ -192,7 +192,7 @@ class Handlers:
         return _json(Events(events, latest[-1].id if latest else 0))
 
     async def _stored_events(self, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
-        """Return events that only the database has."""
+        """Return the older events that are only in the database, and not in memory any more."""
         path = self._parts.configuration().store.path
         if path is None or before <= after + 1:
             return []

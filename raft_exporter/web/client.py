@@ -308,7 +308,8 @@ class SidecarClient:
         if status == HTTPStatus.NOT_FOUND and reason == phrase:
             return f"{self.label} does not know this request. Check --url, and the sidecar's version"
         if status in {HTTPStatus.BAD_REQUEST, HTTPStatus.NOT_FOUND}:
-            # The reason is about an argument of the command, and needs no prefix.
+            # With these statuses, the sidecar's error text is about an argument of the command, and needs no
+            # prefix.
             return reason
         return f"{self.label} can't answer now: {reason}"
 

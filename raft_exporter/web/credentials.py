@@ -22,7 +22,7 @@ from raft_exporter.web.server import MAX_CONNECTIONS
 MAX_KNOWN: Final = 256
 """The size of the cache of password comparisons. When it is full, the wrong passwords are dropped."""
 MAX_WAITING: Final = MAX_CONNECTIONS
-"""The number of requests of one client address that can wait for a comparison.
+"""How many requests of one client address can wait for their password to be compared.
 
 A request keeps waiting after its client has disconnected, so that the client's next request finds the result
 in the cache.
@@ -110,6 +110,6 @@ class Passwords:
 
 
 class _Turn(asyncio.Lock):
-    """The lock for the comparisons of one client address."""
+    """The lock that lets one client address have only one password compared at a time."""
 
     waiting = 0

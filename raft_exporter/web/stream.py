@@ -34,11 +34,14 @@ _HEADERS: Final = {"Content-Type": "text/event-stream; charset=utf-8", "X-Accel-
 
 
 class Hello(Struct, frozen=True):
-    """The first message: the version, and the options for overrides."""
+    """The first message of the status page's event stream: the version, and the options for overrides."""
 
     version: str
     changes: Literal["token", "none"]
-    """Whether changes need a token, or are not possible because the sidecar has none."""
+    """Whether changes, such as an override, need a token (``token``), or are not possible (``none``).
+
+    They are not possible if the sidecar has no token.
+    """
     forced: tuple[str, ...]
     reasons: dict[Reason, str]
 
@@ -90,7 +93,11 @@ class PageStream:
         self._rights = rights
 
     async def serve(self, request: web.Request) -> web.StreamResponse:
-        """Send events until the page closes, stops reading or is replaced, or until the rights change."""
+        """Stream the cluster's state and events to one status page.
+
+        The stream ends when the page closes, stops reading or is replaced by a newer one, or when a reload
+        changes the access rights.
+        """
         transport = request.transport
         # The client has gone, or wants only the headers.
         if transport is None or request.method == "HEAD":

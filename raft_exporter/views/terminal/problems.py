@@ -85,7 +85,7 @@ class EffectLine:
 
 
 def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | ShellCommand]:
-    """Yield a paragraph for each incident, followed by its first step. Only an outage is red.
+    """Yield a paragraph for each incident, followed by the advice on what to do. Only an outage is red.
 
     Each paragraph begins with its stage, such as "warning:". ``verdict`` is a stage that the caller has
     already shown, such as "critical", which the paragraphs do not repeat. The text of a problem still says

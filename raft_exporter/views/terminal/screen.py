@@ -89,7 +89,8 @@ class _Layout:
         self._details = screen.details
         view, width = screen.view, options.max_width
         effect, found = EffectLine(view.health), problems(view.health)
-        # A sidecar that is alone can't count the voters reliably, so its suspicion comes first.
+        # If too few other sidecars report, this one can't count the voters reliably. So the outage that it
+        # suspects comes before the line with the numbers of voters.
         parts: tuple[RenderableType, ...] = (
             (*found, _head(view)) if view.health.suspected else (_head(view), *found)
         )
@@ -190,7 +191,7 @@ def _quorum_style(quorum: QuorumView) -> str:
 
 def _head(view: ClusterView) -> Text:
     node = view.node
-    # A bare "unknown" could be mistaken for the node's state.
+    # Write "role unknown", because a bare "unknown" could be mistaken for the node's state.
     role = "role unknown" if node.role is Role.UNKNOWN else node.role
     online, tolerance = margin(view.quorum)
     head = Text.assemble(
