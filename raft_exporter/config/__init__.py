@@ -193,7 +193,7 @@ def _check(config: Config, faults: Faults) -> None:
     for index, peer in enumerate(config.peers):
         if peer is own:
             continue
-        # A value is empty if it was invalid and is already reported.
+        # Skip an empty id or address: the value was invalid, and has already been reported.
         if peer.id:
             _check_once(ids, peer.id, f"peers[{index}].id", peer.id, faults)
         if peer.address:

@@ -21,12 +21,12 @@ _SAFE: Final = ":/%+=,@[]?&();!*"
 _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity", "state", "term"}
 """The labels that distinguish the alerts of one cluster."""
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}
-"""The labels besides ``_OF_ALERTS`` that the rules read or set."""
+"""The labels that the alert rules read or set, besides those that distinguish a cluster's alerts."""
 OF_VERDICT: Final = {
     f"raft_{each}"
     for each in ("check", "peer", "member", "override", "title", "text", "step", "more", "resolution", "url")
 }
-"""The labels of the verdict's metrics, which the alert rules read and then remove."""
+"""The labels of ``raft_cluster_alert`` and related metrics, which the rules read and then remove."""
 
 
 def parse_target_label(text: str) -> str:

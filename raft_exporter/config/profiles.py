@@ -25,7 +25,7 @@ _SEALS: Final = {True: "auto_unseal", False: "unseal_keys", None: ""}
 def profile_of(
     system: str | None, version: str = "", *, auto_unseal: bool | None = None, in_pod: bool = False
 ) -> Profile:
-    """Return the profile of a system, adapted to its version, its kind of seal, and whether it runs in a pod.
+    """Return a system's wording for alerts, adapted to its version, its seal, and to running in a pod.
 
     If the version or the seal is unknown, the profile has texts that fit any version or seal.
     """

@@ -12,7 +12,7 @@ from raft_exporter.runtime.errors import ConfigError
 
 
 def protection(config: Config) -> Set[str]:
-    """Return the names of the protecting settings that are in use, and that a reload could change."""
+    """Return the names of the authentication and TLS settings in use that a reload could remove."""
     web, reports = config.web, config.reports
     return in_use(
         {

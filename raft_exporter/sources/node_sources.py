@@ -199,7 +199,8 @@ class NodeSources:
         if self._api is not None and self._api.keeper.hint:
             hints["login"] = self._api.keeper.hint
             if self._api.keeper.login is None:
-                # Without a login, the other hints would wrongly ask for a token file.
+                # While the login fails, show only its advice. The advice for the endpoints would wrongly ask
+                # for a token file.
                 return hints
         for client in (self._adapter, self._prometheus):
             hints |= {} if client is None else client.hints
@@ -230,7 +231,10 @@ class NodeSources:
 
     @property
     def sign(self) -> Sign | None:
-        """The sign of a fault that the node's API shows, such as an expired certificate."""
+        """The fault that requests to the node's API show, such as an expired certificate.
+
+        None without one.
+        """
         return None if self._api is None else self._api.sign
 
     @property

@@ -23,7 +23,7 @@ _SIGNS: Final = {
     62: Sign.CERTIFICATE_LACKS_NAME,  # HOSTNAME_MISMATCH
     64: Sign.CERTIFICATE_LACKS_NAME,  # IP_ADDRESS_MISMATCH
 }
-"""The sign that each of OpenSSL's X509_V_ERR codes shows about the server's certificate."""
+"""What each of OpenSSL's X509_V_ERR codes shows about the server's certificate, such as its expiry."""
 
 
 def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContext:

@@ -47,9 +47,9 @@ _MIN_HEARTBEAT_TIMEOUT, _MAX_HEARTBEAT_TIMEOUT = 0.005, 600.0
 NO_SETTING: Final = "no setting adds it: the server does not report it"
 """The advice that is shown if a health check needs data that this system never reports."""
 FORWARDING: Final = "forwarding test"
-"""The key of the hint that says why the sidecar can't tell whether its node forwards requests."""
+"""The name under which ``doctor`` says why the sidecar can't tell whether its node forwards requests."""
 PROMOTIONS: Final = "promotions"
-"""The name of a hint in ``doctor``: this server does not report which non-voters are meant to vote."""
+"""The name under which ``doctor`` says that the server does not report which non-voters should vote."""
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
@@ -92,7 +92,7 @@ class Condition(StrEnum):
 
 
 class OptionalHint(str):
-    """A hint about a missing permission or setting that only adds details. Nothing fails without it."""
+    """Advice about a missing permission or setting that only adds details. Nothing fails without it."""
 
     __slots__ = ()
 
@@ -110,7 +110,10 @@ class Product(NamedTuple):
     """
 
     name: str = ""
-    """The name of the profile, such as ``openbao``. If it is empty, the node's system selects the profile."""
+    """The name of the server's entry in ``config/profiles.yml``, such as ``openbao``.
+
+    If it is empty, the node's system selects the entry.
+    """
     version: str = ""
     auto_unseal: bool | None = None
 
@@ -216,7 +219,7 @@ class Adapter(ABC):
     exports: ClassVar[dict[str, Condition]] = {
         **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
         **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
-        # The telemetry names the members by their ids.
+        # The heartbeat metrics also need a token, because the telemetry names the members by their ids.
         "raft_peer_heartbeats_total": Condition.BOTH,
         "raft_peer_heartbeat_duration_seconds": Condition.BOTH,
         "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
@@ -249,9 +252,9 @@ class Adapter(ABC):
     metrics_setting: ClassVar[str] = ""
     """How to enable the Prometheus endpoint."""
     metrics_permission: ClassVar[str] = ""
-    """The hint for a Prometheus endpoint that rejects the token."""
+    """The advice for the operator if the server's Prometheus endpoint rejects the token."""
     metrics_redirect: ClassVar[str] = ""
-    """The hint for a Prometheus endpoint that redirects to another node."""
+    """The advice for the operator if the server's Prometheus endpoint redirects to another node."""
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
         self.hints: dict[str, str] = {}
@@ -274,7 +277,7 @@ class Adapter(ABC):
         self._changes = ChangeFilter()
 
     def _find_own(self, servers: Sequence[Server], own_id: str | None, api_host: str) -> Server | None:
-        """Return which of the ``servers`` is this node. If that is not clear, add a hint and return None.
+        """Return which of the ``servers`` is this node. If that is unclear, return None and tell ``doctor``.
 
         It is the server with ``own_id``, else the one on the API's host, else the only one on this host.
         """
@@ -299,7 +302,7 @@ class Adapter(ABC):
     async def _refusal_of_token(self, api: Api) -> str | None:
         """Ask the server whether it knows the token, and return the value for :attr:`refused_token`.
 
-        Call this after a refused request, because only this question tells an invalid token from a missing
+        Call this after a refused request, because only this request tells an invalid token from a missing
         permission. Return None if the server can't answer it at present.
         """
         if not api.sends(self.auth_header):
@@ -315,7 +318,7 @@ class Adapter(ABC):
         return "" if answer.status == 200 else None
 
     def _set_hint(self, key: str, hint: str) -> None:
-        """Add or replace a hint. An empty one removes it."""
+        """Set the advice that ``doctor`` shows under ``key``. An empty text removes it."""
         if hint:
             self.hints[key] = hint
         else:
@@ -361,7 +364,7 @@ class Adapter(ABC):
         """Request the state of the node once. NodeError if the node does not answer, or is sealed.
 
         The result always has a NodeStatus. It has a NodeIdentity and a Configuration if they are known and
-        have changed. An endpoint that refuses the token is not an error, but adds a hint.
+        have changed. An endpoint that refuses the token is not an error, but adds advice to ``hints``.
         """
 
 

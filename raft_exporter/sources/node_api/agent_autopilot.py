@@ -27,13 +27,16 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id
 AUTOPILOT: Final = "/v1/operator/autopilot/health"
 
 _INTERVAL: Final = 5.0
-"""Seconds between two requests."""
+"""Seconds between two requests for the autopilot state."""
 _LOGS_INTERVAL: Final = 2.0
-"""Seconds between two requests while a member's own sidecar does not report its log."""
+"""Seconds between two requests to the autopilot while a member's own sidecar does not report its log."""
 _VALID: Final = 10.0
-"""Seconds for which an answer is used, counted from its request."""
+"""Seconds for which an answer of the autopilot is used, counted from its request."""
 _REFUSED_PAUSE: Final = 300.0
-"""Seconds without a request after a refusal, because the server can log each one."""
+"""Seconds without a request to the autopilot after it has refused the token.
+
+The server can log each refusal.
+"""
 _UNCHANGED: Final = 10.0
 """Seconds for which a server's statistics must stay the same to show that the leader gets no new ones."""
 _NEEDS: Final = OptionalHint(
@@ -75,7 +78,10 @@ class AgentAutopilot:
         self._health: tuple[tuple[str, bool], ...] = ()
         self._due = self._valid_until = NEVER
         self._contacts: dict[str, tuple[str, float]] = {}
-        """By follower id, its last ``contact``, and when the first request with that value was sent."""
+        """By follower id: the ``LastContact`` in the autopilot's last answer, and since when it is unchanged.
+
+        That time is when the first request that returned the value was sent.
+        """
         self._read_at = NEVER
         """When the request for the last valid answer was sent."""
         self._logs: list[tuple[str, int, float]] = []

@@ -30,7 +30,7 @@ class AgentForwarding:
         self._leader, self._request, self._due = "", PatientRequest(path), NEVER
 
     def fails(self, api: Api, leader: str, now: float) -> bool:
-        """Send the read if it is due, and return whether the reads keep failing.
+        """Send the read that tests the forwarding, if it is due. Return whether these reads keep failing.
 
         ``leader`` is the address of the node's leader. Pass an empty one unless the node is a follower.
         """

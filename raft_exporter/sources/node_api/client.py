@@ -211,7 +211,7 @@ class Api:
                 reason, f"{name}: {system_reason(error.os_error)}{hint}", refused=refused
             ) from error
         except (aiohttp.ClientError, OSError, ValueError) as error:
-            # The text of the error can contain a part of the response, and so a token.
+            # Do not show the text of the error: it can contain a part of the response, and so a token.
             if not isinstance(error, aiohttp.ClientConnectionError | ConnectionError):
                 raise NodeError("broken", f"{name}: expected an HTTP response, got something else") from None
             if _OPENSSL_CODE.search(str(error)):  # with TLS 1.3, an alert arrives after the handshake
@@ -285,7 +285,7 @@ class Poller(ABC):
                 try:
                     await self.poll()
                 except Exception as error:
-                    # This is a bug of the exporter. It must not end the loop.
+                    # An unexpected exception in a poll is a bug of the exporter. It must not end the polling.
                     self._log_change(logging.ERROR, "internal error in a request to the node", repr(error))
                 await asyncio.sleep(max(due - loop.time(), 0.0))
         finally:
@@ -316,7 +316,8 @@ class Poller(ABC):
 
     async def _api(self, patience: float, headers: Mapping[str, str]) -> Api:
         if self._context is None and self._url.startswith("https:"):
-            # Reading the system's certificates takes too long for the event loop.
+            # Create the TLS context in a thread: reading the system's certificates takes too long for the
+            # event loop.
             self._context = await asyncio.to_thread(tls_context, self._tls)
         api = Api(self._session, self._url, patience, headers=headers, tls=self._tls, context=self._context)
         api.throttle = self.throttle

@@ -114,7 +114,10 @@ class Finder:
         return [config for config, own in found if own and not wanted.mismatch(own, 0)]
 
     async def _identity_of(self, node: NodeConfig) -> NodeIdentity | None:
-        """Return the identity of the node, if the answer has all fields of the description."""
+        """Return the node's identity from a program's API, if the answer has all fields that are expected.
+
+        ``config/programs.yml`` describes those fields.
+        """
         adapter = JsonAdapter(node)
         api = Api(self._session(""), node.api.url or "", _TIMEOUT, headers={}, tls=TlsConfig(), context=None)
         try:
@@ -169,7 +172,8 @@ def _candidate_urls(node: NodeConfig) -> list[dict[str, type[Adapter]]]:
     return [
         {variables.url: system for system in systems for variables in system.variables if variables.url},
         {f"http://127.0.0.1:{system.api_port}": system for system in systems},
-        # A separate group, so that a server that listens on both ports is not found twice.
+        # The HTTPS ports are a separate group, so that a server that listens on both ports is not found
+        # twice.
         {f"https://127.0.0.1:{system.https_port}": system for system in systems if system.https_port},
     ]
 

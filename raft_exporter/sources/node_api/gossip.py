@@ -24,9 +24,9 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 MEMBERS: Final = "/v1/agent/members"
 
 _HURRY: Final = 2
-"""Polls until the next request while the gossip lists a server as failed."""
+"""Polls until the next request for the gossip members, while the gossip lists a server as failed."""
 _PAUSE: Final = 300
-"""Polls until the next request after a refusal, or after an invalid or costly answer."""
+"""Polls until the next request for the gossip members, after a refusal or an invalid or huge answer."""
 _MANY_CLIENTS: Final = 50
 """An answer with more client agents than this is costly, and is requested only rarely.
 
@@ -94,7 +94,8 @@ _MEMBERS: Final[Decoder[list[GossipMember] | _Wrapped]] = Decoder(list[GossipMem
 class Gossip:
     """Asks an agent for the servers in its gossip, in every tenth poll.
 
-    ``query`` filters out the client agents. ``permission`` is what the token needs, for the hint.
+    ``query`` filters out the client agents. ``permission`` is what the token needs, for the advice in
+    ``doctor``.
     """
 
     def __init__(self, query: str, permission: str) -> None:
@@ -145,10 +146,11 @@ class Gossip:
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
         """Return what the gossip says about the cluster of ``own``, whose Raft has these ``servers``."""
         own_tags = own.known_tags
-        # The gossip of Nomad has the servers of all regions.
+        # Keep only the servers of this server's region, because the gossip of Nomad has those of all regions.
         region = [member for member in self._members if member.known_tags.region == own_tags.region]
         alive = [member for member in region if member.status in _ALIVE]
-        # After a rename, a server stays in the gossip as failed under its old name.
+        # A server counts as failed only if its id is not alive too: after a rename, it stays in the gossip as
+        # failed under its old name.
         failed = [
             peer
             for peer in _ids(each for each in region if each.status in _FAILED)

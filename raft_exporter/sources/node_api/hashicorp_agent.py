@@ -309,7 +309,7 @@ class Agent(Adapter):
             return None
         if api.sends(self.auth_header) and not await self._leader_address(api):
             return _NEEDS_LEADER
-        # Nomad answers 500 to an expired token.
+        # Nomad answers 500 to an expired token, so check the token after an unexpected status too.
         refusal = await self._refusal_of_token(api) if is_settled or error.reason == "status" else None
         if error.reason == "status" and not refusal:
             return None

@@ -58,7 +58,7 @@ class _Interval(Struct, frozen=True, rename="pascal"):
 
     @property
     def signs(self) -> Signs:
-        """The signs of the main loop. ``Count`` is the number in this interval."""
+        """How many samples of the main loop's metrics this interval has."""
         samples = self.samples or ()
         return Signs(
             sum(each.count for each in samples if each.name.endswith("raft.thread.main.saturation")),
@@ -126,7 +126,7 @@ class Intervals:
         self._retry, self._timeouts = _RETRY, 0
         self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
         self._ended_by = float("inf")
-        """The latest time at which the last interval can have ended."""
+        """The latest time at which the last 10 s interval of the server's metrics can have ended."""
 
     def hurry(self, now: float) -> None:
         """Send the next request at once, and retry failures without a pause for ``_TAKEOVER`` seconds.
@@ -176,7 +176,8 @@ class Intervals:
         expected = self._ended_by + _SECONDS
         self._ended_by = now if before >= expected else min(now, expected)
         self._due = self._ended_by + _SECONDS
-        # _ended_at is the earliest time: after the previous request, and 10 s after the previous interval.
+        # _ended_at is the earliest time at which the interval can have ended: after the previous request, and
+        # 10 s after the previous interval.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
         return self._evidence(interval, now - self._ended_at)
@@ -196,8 +197,8 @@ class Intervals:
         if self._main_loop.at == NEVER:
             if not (hung_before and interval.has_hung_leader):
                 return []
-            # The main loop has hung since before the first request. Two such intervals in a row are the
-            # proof, and the hang counts from the end of the first of them.
+            # The main loop has hung since before the first request. Two intervals in a row that show a hung
+            # leader are the proof, and the hang counts from the end of the first of them.
             self._main_loop.at = self._ended_at - _SECONDS
             return [MainLoopWorked(age + _SECONDS, within=_SECONDS), TelemetryHeard(age)]
         works = self._main_loop.at == self._ended_at

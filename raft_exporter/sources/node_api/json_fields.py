@@ -74,7 +74,7 @@ class Fields:
         self._value = value
         self._paths = paths
         self.missing: dict[str, str] = {}
-        """A hint for each configured field that the answer lacks, by its name."""
+        """For each configured field that the answer lacks, by its name: the message for ``doctor``."""
         self.readings: dict[str, str] = {}
         """The path and the value of each field that was found, by its name, for ``doctor``."""
 

@@ -58,7 +58,10 @@ class PrometheusTelemetry(Poller):
         self._name = without_query(self._path)
         path = parts.path.rstrip("/")
         self._system = next((each for each in SYSTEMS.values() if each.metrics_path == path), Adapter)
-        """The adapter that supplies the hints: that of the system with this metrics path, or ``Adapter``."""
+        """The adapter whose advice is shown if the scrape fails.
+
+        It is that of the system with this metrics path, or else the base class ``Adapter``.
+        """
         self._headers = headers
         self._seconds = interval
         self._clock = clock

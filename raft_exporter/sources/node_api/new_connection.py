@@ -26,7 +26,11 @@ _PATIENCE: Final = 5.0
 
 
 class NewConnections:
-    """Tests new connections to one URL. The results are its ``certificate``, and the ``sign`` of a fault."""
+    """Tests whether new connections to one URL work.
+
+    The results are the server's ``certificate``, and in ``sign`` the reason for a failure, such as an expired
+    certificate.
+    """
 
     def __init__(self, url: str, server_name: str | None) -> None:
         self._url, self._server_name = urlsplit(url), server_name

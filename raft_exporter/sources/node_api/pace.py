@@ -17,19 +17,22 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
 
 _AFTER_CHANGE: Final = 5
-"""For how many polls after a change every request is sent, even if all is well.
+"""For how many polls after a change in the cluster every costly request is sent, even if all is well.
 
 Some answers show a change only a second or two later.
 """
 _TROUBLE: Final = 30
-"""For how many polls after a change every request is sent, if something is wrong.
+"""For how many polls after a change in the cluster all costly requests are sent, if it has a problem.
 
 That is longer than an election takes.
 """
 _WATCHFUL: Final = 120
-"""Until this many polls after a change, requests stay frequent while something is wrong."""
+"""For how many polls after a change in the cluster costly requests stay frequent, if it has a problem."""
 _WATCHFUL_PAUSE: Final = 5
-"""The most polls between two requests while something is wrong, until ``_WATCHFUL`` polls after a change."""
+"""The most polls between two costly requests while the cluster has a problem.
+
+This limit applies until ``_WATCHFUL`` polls after the last change.
+"""
 _RECENT: Final = 15.0
 """Seconds within which the telemetry of a healthy node has a sign of its main loop."""
 
@@ -68,7 +71,7 @@ class Situation(Struct, frozen=True):
     summary: object = None
     """The members' states, and the leader and members in each report. A change speeds up the requests."""
     is_well: bool = False
-    """All members are online, and this node and all credible reports name the same leader."""
+    """All members are online, and this node and the other sidecars' recent reports name the same leader."""
     sees_logs: bool = False
     """Each online member's own sidecar reports its log position, so the autopilot is not needed for that."""
     sees_main_loop: bool = False
@@ -84,7 +87,7 @@ class Situation(Struct, frozen=True):
 
     @classmethod
     def of(cls, state: ClusterState, now: float, *, probe_works: bool = False) -> Situation:
-        """Return the situation at the observed time ``now``."""
+        """Collect what the sidecar knows at the time ``now``, for deciding which API requests are needed."""
         states = {peer: member.detected.state for peer, member in state.members.items()}
         online = [state.members[peer] for peer, detected in states.items() if detected is State.ONLINE]
         reports = {
@@ -118,7 +121,7 @@ class Pace:
         self._poll = self._changed_at = 0
         self._summary: object = None
         self._longest = 1.0
-        """The limit, in polls, that a recent change puts on the pause of each request."""
+        """The most polls that any costly request may pause at present. A recent change lowers this limit."""
         self._asked_at: dict[str, float] = {}
 
     def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:

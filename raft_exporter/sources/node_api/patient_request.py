@@ -45,7 +45,8 @@ class PatientRequest:
         If the caller's timeout ends this call, the request continues, and :meth:`late` returns its answer.
         """
         self._count(now)
-        # The open request is from an earlier poll, so its answer may be outdated. Wait for it, and ask again.
+        # A request that is still open is from an earlier poll, so its answer may be outdated. Wait for it,
+        # and ask again.
         while self._sent is not None:
             await asyncio.wait({self._sent})
         answer = await asyncio.shield(self.send(api, now))

@@ -47,7 +47,10 @@ class ApiTiming(Struct, frozen=True):
 
     @classmethod
     def of(cls, unit: float, config: ApiConfig) -> ApiTiming:
-        """Return the timing for T = ``unit`` seconds. By default, the interval is T and the timeout 0.8 T."""
+        """Return the timing of the polls for the failure detector's time ``unit`` (0.3 to 1 s).
+
+        By default, the interval is one unit, and the timeout 0.8 units.
+        """
         interval = min(config.interval or unit, unit)
         return cls(interval, min(config.timeout or TIMEOUT_SHARE * interval, TIMEOUT_SHARE * interval))
 
@@ -149,7 +152,7 @@ class NodeSource(Poller):
 
     @property
     def sign(self) -> Sign | None:
-        """The sign of a fault that the API shows, in the polls or on new connections."""
+        """The fault that the API shows in the polls or on new connections, such as an expired certificate."""
         return self.failure_sign or (self.new_connections.sign if self._inputs.up[SOURCE] else None)
 
     @property

@@ -16,8 +16,8 @@ request for those positions. So the adapter also uses that request to test a sta
 ``sys/health`` confirms that forwarding works.
 
 The server writes all requests to its audit log, except those for its health, its leader and its seal. So only
-``sys/health`` and ``sys/leader`` are requested in every poll. The audited requests follow the ``Pace``, and
-their last answers apply in between.
+``sys/health`` and ``sys/leader`` are requested in every poll. The audited requests are rare unless something
+changes (``pace.py``), and their last answers apply in between.
 
 A former leader can stay active. OpenBao then names the new leader in its Raft configuration. Vault always
 marks the active node as the leader in that configuration, but the terms in ``autopilot`` show that Raft has
@@ -112,9 +112,9 @@ _SERVED_PAUSE: Final = 5
 These requests also show whether the node serves clients.
 """
 _PROBED_PAUSE: Final = 15
-"""Replaces ``_SERVED_PAUSE`` while the write probe works, because that shows whether the node serves.
+"""Polls between two requests for the active node's Raft configuration, while the write probe works.
 
-The requests are then needed only to find new members.
+The probe already shows whether the node serves clients, so the requests are needed only to find new members.
 """
 _LOGS_PAUSE: Final = 5
 """Polls between two requests for the members' log positions, while not all their sidecars report them."""
@@ -183,7 +183,7 @@ class VaultAdapter(Adapter):
     whoami_path = "/v1/sys/internal/ui/mounts"
     renews_token = True
     needs_special_request = True
-    # The key does not exist, so deleting it changes no data.
+    # The write probe deletes a key that does not exist, so it changes no data.
     write_request = WriteRequest(
         "DELETE",
         "/v1/cubbyhole/raft-exporter",
@@ -338,7 +338,7 @@ class VaultAdapter(Adapter):
         return [*news, *main_loop, *of_members, *self._served(api, health, leader, loop.time()), status]
 
     async def _begin(self, api: Api) -> Health:
-        """Request the health, and decide the pace of the other requests."""
+        """Request ``sys/health``, and decide which of the audited requests are due in this poll."""
         try:
             health = await ask_any_health(api)
             # Set the product before with_raft() raises for a sealed server. The alert about a sealed server
@@ -435,7 +435,7 @@ class VaultAdapter(Adapter):
     def _test_forwarding(self, api: Api, health: Health, leader: Leader | None) -> None:
         """Test a standby's forwarding with a read, unless ``sys/health`` confirms that forwarding works.
 
-        If the test is not possible, add a hint that says why.
+        If the test is not possible, tell ``doctor`` why.
         """
         is_unproven = health.standby and not health.ha_connection_healthy
         active = self._forwarded_read.active_address if leader is None else leader.address
@@ -509,10 +509,14 @@ class VaultAdapter(Adapter):
         )
 
     def _served(self, api: Api, health: Health, leader: Leader | None, now: float) -> list[RequestServed]:
-        """Return the evidence whether the node serves requests. It is empty unless the node is active."""
+        """Return evidence of whether the node serves requests.
+
+        The list is empty unless the node is active.
+        """
         is_active = _claims_active(health, leader) and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
-            # Request the metrics at once. As a standby, a Vault server has only redirected that request.
+            # The node has just become active, so request its metrics at once. As a standby, a Vault server
+            # has only redirected that request.
             self._intervals.hurry(now)
         self._was_active = is_active
         served = self._members.result(now) if is_active and api.sends(self.auth_header) else None
@@ -554,7 +558,7 @@ class VaultAdapter(Adapter):
     async def _check_storage(
         self, api: Api, health: Health, leader: Leader | None, servers: Servers | None
     ) -> None:
-        """NodeError if the node does not use Raft. Add a hint if it never reports its members."""
+        """Raise NodeError if the node does not use Raft. If it never reports its members, tell ``doctor``."""
         # A committed index proves Raft storage, because other storage has none. If Raft is only the
         # ha_storage, the list of members proves it.
         has_index = leader is not None and leader.raft_committed_index > 0
@@ -684,10 +688,15 @@ class VaultAdapter(Adapter):
         return next((server for server in servers.servers if server.node_id == own_id), None)
 
     async def _optional(self, path: str, ask: Callable[[Api], Awaitable[_T]], api: Api) -> _T | None:
-        """Return the response of an endpoint. If it fails, return None, and add a hint if there is one."""
+        """Return the response of an endpoint that a poll can do without.
+
+        If the request fails, return None. If a setting or permission would help, add that advice to
+        ``hints``.
+        """
         self._failed.pop(path, None)
         try:
-            # While a node becomes active, sys/leader and the metrics can take more than a second.
+            # Limit the wait, so that the poll does not time out: while a node becomes active, sys/leader and
+            # the metrics can take more than a second.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 response = await ask(api)
         except TimeoutError:

@@ -29,9 +29,9 @@ from raft_exporter.sources.node_api.vault_answers import (
 )
 
 _READ_PAUSE: Final = 20
-"""Polls between two forwarded reads. The servers write each one to the audit log."""
+"""Polls between two reads that test a standby's forwarding. The servers write each to the audit log."""
 _REFUSED_PAUSE: Final = 60
-"""Polls between two forwarded reads while the token lacks the permission for them."""
+"""Polls between two reads that test a standby's forwarding, while the token lacks the permission."""
 _READ_PATIENCE: Final = 40.0
 """The timeout of a forwarded read, in seconds.
 
@@ -51,7 +51,7 @@ _COMMIT_VALID: Final = 3.0
 _RECENT_POLLS: Final = 3
 """Within how many polls a follower must reach the log index that the leader has reported."""
 _REDIRECT_PAUSE: Final = 5.0
-"""Seconds between two tests of the redirect, and the timeout of each."""
+"""Seconds between two tests whether a standby's redirect leads to an active node, and their timeout."""
 _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_initialized", "removed"}
 """The errors which show that a standby's redirect leads to no active node.
 
@@ -78,7 +78,10 @@ class ForwardedRead:
         self._hangs = False
 
     def send_if_due(self, api: Api, pace: Pace) -> None:
-        """Send the read, unless one is open. After a failure, it is due more often for a while."""
+        """Send the read that tests the forwarding, if it is due and no earlier one is open.
+
+        After a failure, it is due more often for a while.
+        """
         is_open = self._sent is not None and not self._sent.done()
         usual = _REFUSED_PAUSE if self.is_refused else _READ_PAUSE
         pause = 1 if self._hangs else usual

@@ -35,7 +35,7 @@ _log = logging.getLogger(__name__)
 _RETRY: Final = 1.0
 """Seconds between two probes at the start of a failure, so that the end of a failover is measured exactly."""
 _QUICK_RETRIES: Final = 60
-"""How many failed probes in a row use ``_RETRY``.
+"""How many failed write probes in a row are repeated after only ``_RETRY`` seconds.
 
 Later probes have the usual interval, because the server can log each error.
 """
@@ -125,7 +125,10 @@ def _error_text(body: bytes) -> str:
 
 
 class WriteProbe:
-    """Sends one probe at a time, and counts the results. ``now`` returns the observed time."""
+    """Sends one write probe at a time, and counts the results.
+
+    ``now`` returns the time in seconds, on a clock that stands still while the sidecar is paused.
+    """
 
     def __init__(self, now: Callable[[], float]) -> None:
         self._now = now
@@ -218,7 +221,8 @@ class WriteProbe:
 async def _send(target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
-        # This timeout is only a safeguard. The caller ends the request earlier, by the observed clock.
+        # This timeout is only a safeguard. The caller ends the request earlier, by a clock that stands still
+        # while the sidecar is paused.
         api = await connect(2 * _LONGEST_WAIT)
         return judged(request, await api.send(request.method, request.path, request.body), target.token)
     except NodeError as error:

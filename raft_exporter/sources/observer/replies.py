@@ -16,7 +16,10 @@ _SUFFRAGE_NAMES: Final = {suffrage: name for name, suffrage in SUFFRAGES.items()
 
 
 class ViewMember(Struct, frozen=True):
-    """A member in the message ``view``. It has neither the author nor the reason of an override."""
+    """One member in the message ``view``, which the sidecar sends to the observer in a Go service.
+
+    It has neither the author nor the reason of an override.
+    """
 
     id: str
     address: str
@@ -38,7 +41,7 @@ class View(Struct, frozen=True, tag="view"):
 
     @property
     def content(self) -> object:
-        """The view without its ages, for comparing it with the last view that was sent.
+        """The message without its ages, for comparing it with the last one that was sent to the observer.
 
         A change of these parts is sent at once. The ages are left out, since they always change.
         """
@@ -54,7 +57,7 @@ class Refusal(Struct, frozen=True, tag="refused"):
 
 
 def view_of(state: ClusterState, effect: Effect, now: float) -> View:
-    """Return the members of the Raft configuration, as the sidecar shows them."""
+    """Return the message ``view`` for the observer: the leader, and the members with their shown states."""
     muted, members = state.muted(now), []
     for peer, member in state.members.items():
         if member.removed:

@@ -1,4 +1,4 @@
-"""Receives the stream of the Go observer, passes its evidence on, and sends it the view of the members."""
+"""Receives the stream of the Go observer, passes its evidence on, and sends it the members' states."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _SENDING: Final = 5.0
 A working observer sends a line at least once per second.
 """
 _VIEW_INTERVAL: Final = 0.9
-"""Seconds after which the sidecar sends the observer its view of the cluster again, even if unchanged."""
+"""Seconds after which the sidecar sends the members' states to the observer again, even if unchanged."""
 _MAX_NEW: Final = 8
 """How many connections may be open without having sent ``hello``. A further one closes the oldest."""
 _REMEDY: Final = (
@@ -53,7 +53,7 @@ class _Connection:
 
     writer: asyncio.StreamWriter
     forgeable: bool
-    """Whether the connection uses TCP, so that any local user could send its evidence and read the views."""
+    """Whether the connection uses TCP, so that any local user could send evidence and read the states."""
     hello: stream.Introduction | None = None
     heard_at: float = NEVER
     groups: int | None = None
@@ -118,11 +118,11 @@ class ObserverSource:
             await server.wait_closed()
 
     def send_view(self, state: ClusterState, effect: Effect, *, is_public: bool) -> None:
-        """Send the view of the members to the observer, if the view has changed or is due again.
+        """Send the members' states (the message ``view``) to the observer, if they changed or are due again.
 
-        Nothing is sent unless the observer has asked for views, and has read the previous one. Any local user
-        can connect over TCP. So a TCP connection gets views only if ``is_public``, which means that the
-        sidecar's HTTP API shows the members without authentication anyway.
+        Nothing is sent unless the observer has asked for these messages, and has read the previous one. Any
+        local user can connect over TCP. So a TCP connection gets them only if ``is_public``, which means that
+        the sidecar's HTTP API shows the members without authentication anyway.
         """
         connection, now = self._current, self._now()
         if connection is None or not (connection.hello and connection.hello.views):
@@ -142,7 +142,10 @@ class ObserverSource:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How the connected service can give a health check the data that it needs, by the need's name."""
+        """How the connected Go service can give the health checks the data that they lack.
+
+        The keys are the names of the needs in ``health/checks/needs.py``.
+        """
         if self._current is None:
             return {}
         if (self._current.groups or 1) > 1:
@@ -293,8 +296,8 @@ class ObserverSource:
         if sign := stream.main_loop(message):
             connection.has_main_loop = True
             sign = replace(sign, forgeable=connection.forgeable)
-        # An observer up to version 0.4.0 shows a hung main loop only by omitting the sign. So its messages
-        # without a sign count as telemetry too.
+        # An observer up to version 0.4.0 shows a hung main loop only by omitting its proof that the loop has
+        # worked. So its messages without that proof count as telemetry too.
         if sign or (connection.has_main_loop and message.groups is None):
             self._take(TelemetryHeard(age=message.age_ms / 1000, main_loop=sign))
 

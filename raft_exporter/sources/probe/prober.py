@@ -94,7 +94,8 @@ class Prober(ABC, Generic[R]):
                 try:
                     retry_now = await self._probe()
                 except Exception as error:
-                    # This is a bug of the exporter. It must not end the loop.
+                    # An unexpected exception in a probe is a bug of the exporter. It must not end the
+                    # probing.
                     event(_log, logging.ERROR, "internal error in a probe", peer=self.peer, error=repr(error))
                     await self._disconnect()
                     self._report(Outcome.LOCAL_ERROR)
@@ -151,7 +152,10 @@ class Prober(ABC, Generic[R]):
         """Handle a timeout of the request, which stays open. By default, do nothing."""
 
     def _is_silent_port(self) -> bool:
-        """Return whether the port would only reject a request, so that the prober should knock instead."""
+        """Return whether the port would only reject a request, as a port that requires TLS does.
+
+        The prober then only opens and half-closes a connection, to see whether a process runs there.
+        """
         is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL
         return self.lacks_tls or (is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered)
 

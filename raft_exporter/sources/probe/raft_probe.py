@@ -180,7 +180,8 @@ class RaftProber(Prober[Reply]):
         silence was not a hung main loop.
         """
         if self.is_ignored:
-            # The port no longer speaks Raft's protocol, so its earlier answers do not count.
+            # The port ignores the probe although the member works, so it has stopped speaking Raft's
+            # protocol. Its earlier answers do not count.
             self._ever_answered = False
         if self.may_be_shared and not self._ever_answered and isinstance(connection, Connection):
             connection.end_input()

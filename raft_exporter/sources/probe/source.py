@@ -28,9 +28,10 @@ from raft_exporter.sources.probe.tls_probe import TlsProber
 _log = logging.getLogger(__name__)
 
 _SELF_REPORT_VALID: Final = 2.5
-"""For how many T a log index from a member's own sidecar proves that the member's process runs.
+"""For how long a log index from a member's own sidecar proves that the member's process runs.
 
-That sidecar takes up to T to read the index, and this one takes up to T more to fetch the report.
+The value is a multiple of T, which is the HeartbeatTimeout, limited to between 0.3 and 1 s. That sidecar
+takes up to T to read the index, and this one takes up to T more to fetch the report.
 """
 
 _Protocols: TypeAlias = Mapping[ProbePort, PortProtocol]

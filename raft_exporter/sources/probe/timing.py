@@ -11,9 +11,9 @@ from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_request_at
 
 _GONE_FOR: Final = 4
-"""For how many intervals (2 T by default) probes must fail for the next answer to count as a return."""
+"""For how many probe intervals a member must fail for its next answer to count as a return."""
 _RETURN_TAKES: Final = 8
-"""For how many intervals (4 T by default) a member is probed more often after its return."""
+"""For how many probe intervals a member is probed more often after its return."""
 _SLOW_CONNECTS: Final = 4
 """How many slow connection attempts in a row show a slow link. Fewer can be caused by lost packets."""
 _SLOWEST_LINK: Final = 1.0
@@ -31,15 +31,15 @@ class Timing(Struct, frozen=True):
     While the probe stays unanswered, a further timeout is reported at this interval.
     """
     retry: float
-    """The shorter interval that applies after a refusal, and after the member's return.
+    """The shorter interval between probes that applies after a refusal, and after the member's return.
 
-    A closed port is confirmed by refusals that span T/2. This interval is just over T/4, so the third refusal
-    confirms it.
+    A closed port is confirmed by refusals that span T/2, where T is the HeartbeatTimeout, limited to between
+    0.3 and 1 s. This interval is just over T/4, so the third refusal confirms it.
     """
 
     @classmethod
     def of(cls, unit: float, interval: float | None, timeout: float | None) -> Timing:
-        """Return the timing for T = ``unit`` seconds.
+        """Return the timing of the probes. ``unit`` is T: the HeartbeatTimeout, limited to 0.3 to 1 s.
 
         The default interval is T/2. The maximum is T: with a longer one, results would be stale before the
         next probe.
@@ -67,7 +67,7 @@ class Schedule:
         self._returned_at = float("-inf")
 
     def add(self, outcome: Outcome, now: float, timing: Timing) -> None:
-        """Use the outcome of a probe."""
+        """Record the outcome of a probe, which decides how soon the next one is sent."""
         self._refusals = self._refusals + 1 if outcome is Outcome.REFUSED else 0
         self._bad_answers = self._bad_answers + 1 if outcome is Outcome.BAD_ANSWER else 0
         if outcome is not Outcome.OK:
@@ -78,7 +78,7 @@ class Schedule:
             self._failing_since = None
 
     def add_connect(self, seconds: float, timing: Timing) -> None:
-        """Use the time that an attempt to connect has taken, with or without success."""
+        """Record how long an attempt to connect has taken, with or without success, to detect a slow link."""
         self._slow_connects = self._slow_connects + 1 if seconds > timing.timeout / 2 else 0
 
     def for_connect(self, timing: Timing) -> Timing:

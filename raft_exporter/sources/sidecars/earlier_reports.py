@@ -21,7 +21,7 @@ _LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION
 
 
 def converted(report: Report, *, api_expired: bool = False) -> Report:
-    """Complete the assessment in a report from before version 0.4.0, and return that report."""
+    """Convert a report from a sidecar before version 0.4.0, by deriving the conclusions that it lacks."""
     # A report from before version 0.3.0 has no assessment. With reserved=None, such a sidecar accepts the
     # restart of any member, so that it does not block an upgrade.
     sent = report.assessment or Assessment(leader=report.leader, voters=tuple(_voters(report)), reserved=None)
@@ -29,8 +29,8 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
         sent,
         signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
-        # After a restart, version 0.3.0 keeps an old problem pending for a minute. Its pending checks count
-        # as "can't tell", so that they do not resolve that problem.
+        # After a restart, version 0.3.0 keeps an old problem pending for a minute. That version's pending
+        # checks count as "can't tell", so that they do not resolve that problem.
         cant_tell=tuple(sorted({check for check, _ in sent.confirming})),
         cant_tell_members=tuple(
             voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part
@@ -40,17 +40,21 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
 
 
 def with_earlier_signs(assessment: Assessment, report: Report, node: Node | None) -> Assessment:
-    """Add the sign from which version 0.7.0 concludes that a server has returned without its data."""
+    """Add to this sidecar's report that its server rejects the token, for sidecars of version 0.7.0.
+
+    From that observation, they conclude that a server has returned without its data.
+    """
     if node is None or report.api_down or not node.opinion.rejects_token:
         return assessment
     return replace(assessment, signs=(*assessment.signs, (report.reporter, "rejects_token")))
 
 
 def _voters(report: Report) -> Iterator[ReportedVoter]:
-    """Yield the standings that follow from a report without an assessment.
+    """Yield whether the cluster can rely on each voter, derived from a report of an early version.
 
-    A member with a firing check about its failure is lost. A member that answers takes part, but its standing
-    is unknown, because the report does not show its log.
+    Such a report has only evidence and firing checks. A member with a firing check about its failure is lost.
+    A member that answers can confirm writes, but is rated as unknown, because the report does not show its
+    log.
     """
     lost = {peer for check, peer in report.checks if check in _LOST}
     yield from (ReportedVoter(peer, Standing.LOST, Absence.FAILED) for peer in sorted(lost))

@@ -36,7 +36,7 @@ class FetchTiming(Struct, frozen=True):
 
     @classmethod
     def of(cls, unit: float, interval: float | None, timeout: float | None) -> FetchTiming:
-        """Return the timing for T = ``unit`` seconds.
+        """Return the timing of the requests. ``unit`` is T: the HeartbeatTimeout, limited to 0.3 to 1 s.
 
         By default, the interval is T/2 and the timeout 0.8 T, but at least 0.5 s. A report is valid for 2 T.
         So the last report stays valid even if one request times out. With 30 % packet loss, this timeout
@@ -53,8 +53,9 @@ class FetchTiming(Struct, frozen=True):
     def report_gap(self, *, calm: bool) -> float:
         """Return the seconds for which this sidecar may delay its answer, to share one report among requests.
 
-        The report that the asking sidecar already has must stay valid during the delay. So the limit is T/5,
-        and only T/10 if the cluster is ``calm``, because the requests are then further apart.
+        The report that the asking sidecar already has must stay valid during the delay. So the limit is 0.4
+        request intervals, and only 0.2 if all members are online (``calm``), because the requests are then
+        further apart.
         """
         return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
 
@@ -79,7 +80,7 @@ class FetchLoop(ABC):
             try:
                 await self._poll()
             except Exception as error:
-                # This is a bug of the exporter. It must not end the loop.
+                # An unexpected exception in a request is a bug of the exporter. It must not end the fetching.
                 message = "internal error while fetching a report"
                 event(_log, logging.ERROR, message, peer=self.peer, error=repr(error))
             await self._rest(began)
@@ -94,7 +95,8 @@ class FetchLoop(ABC):
     def _received(self, report: Report, took: float) -> None:
         self._failures = 0
         self._take(ProbeResult(self.peer, ProbeKind.SIDECAR, Outcome.OK, round_trip=took, host_age=0.0))
-        # The sidecar wrote the report at some time during the request. Assume the start.
+        # The other sidecar wrote its report at some time during the request. Assume the start, so that the
+        # report never seems newer than it is.
         self._take(replace(report, age=took))
 
     def _missed(self, outcome: Outcome, *, host_answered: bool, node: UnnamedNode = UNKNOWN_NODE) -> None:

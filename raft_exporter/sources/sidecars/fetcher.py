@@ -99,7 +99,7 @@ class ReportFetcher(FetchLoop):
         self._lacks_id = False
         """Whether the other sidecar's last answer was that it does not know its node's id."""
         self.hint = ""
-        """How to fix the last failure. Empty without a failure, or if that is unknown."""
+        """How to fix the last failed request for a report. Empty without a failure, or if that is unknown."""
         self._wall = wall
         self._is_host_known = False
         """Whether a valid report has come from this URL.

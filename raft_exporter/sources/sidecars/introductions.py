@@ -24,7 +24,7 @@ from raft_exporter.runtime.this_host import is_this_host
 HEADER: Final = "Raft-Member"
 
 _VALID: Final = 15.0
-"""Seconds for which a received header stays valid.
+"""Seconds for which a received ``Raft-Member`` header, which names this sidecar's member, stays valid.
 
 During that time, its ``down`` and ``muted`` apply, and headers that name a different member are ignored.
 """
@@ -32,7 +32,7 @@ _MAX_TEXT: Final = 256
 
 
 def header_for(state: ClusterState, peer: str, now: float) -> str:
-    """Return the header for a request to the sidecar of ``peer``.
+    """Return the ``Raft-Member`` header, which tells the sidecar of ``peer`` which member it belongs to.
 
     It is empty for a removed member, because a different server may run on its host by now.
     """
@@ -47,7 +47,7 @@ def header_for(state: ClusterState, peer: str, now: float) -> str:
 
 
 class Introductions:
-    """Keeps the last received header that is about this host.
+    """Keeps the last ``Raft-Member`` header in which another sidecar names the member on this host.
 
     ``is_here`` returns whether a host name or an IP address belongs to this host.
     """
@@ -57,7 +57,7 @@ class Introductions:
         self._last, self._at = PresumedMember(), NEVER
 
     def take(self, header: str, now: float) -> None:
-        """Use a header, unless it is invalid or names another host.
+        """Record a ``Raft-Member`` header, unless it is invalid or names a member on another host.
 
         A header names another host if this is a new pod with the IP address that another member had.
         """

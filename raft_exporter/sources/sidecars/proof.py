@@ -44,8 +44,8 @@ Secrets: TypeAlias = Sequence[Secret]
 class OutgoingRequest:
     """The client's side of one signed request: its ``authorization`` header, and the check of the response.
 
-    ``known`` are the secrets to sign with. Some versions of the other sidecar require the id of the
-    ``member`` in the request, and others reject it.
+    ``keys`` are the secrets to sign with. Some versions of the other sidecar require the id of the ``member``
+    in the request, and others reject it.
     """
 
     __slots__ = ("_asked", "authorization")

@@ -3,9 +3,9 @@
 :func:`encode` and :func:`decode` convert between that format and ``Report`` in ``cluster/evidence.py``, which
 explains the fields. The structs here add the limits for untrusted input, and appear in the OpenAPI document.
 
-A report has its sidecar's direct evidence and its own assessment. Of the verdict, it has only the problems
-that are unverified or resolved. It has ages instead of timestamps, so that the clocks do not need to agree.
-Only overrides have timestamps.
+A report has its sidecar's direct evidence and its own conclusions. Of the problems that the sidecars agree
+on, it has only those that are resolved, or not proven to have ended. It has ages instead of timestamps, so
+that the clocks do not need to agree. Only overrides have timestamps.
 """
 
 from __future__ import annotations
@@ -99,7 +99,7 @@ class _Node(Struct):
     commit_seconds: _Age | None = None
     server_version: str = ""
     leaderless_seconds: _Age | None = None
-    """Sidecars before version 0.8.0 do not send it."""
+    """The seconds since the node last had a leader. Sidecars before version 0.8.0 do not send it."""
 
 
 class _Server(Struct, omit_defaults=True):
@@ -212,9 +212,12 @@ class _Assessment(
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name | None = ""
     api_expired: bool = False
-    """Version 0.3.0 has this in place of ``signs``."""
+    """The certificate of the node's API has expired. Version 0.3.0 has this in place of ``signs``."""
     leaderless: bool | None = None
-    """Sidecars before version 0.4.0 send neither this nor the following fields."""
+    """The node runs, and has no leader.
+
+    Sidecars before version 0.4.0 send neither this nor the following fields.
+    """
     applies_nothing: bool = False
     signs: _Keys = []
     cant_tell: _Ids = []
@@ -224,18 +227,27 @@ class _Assessment(
     restarted: Annotated[list[tuple[_Id, _Age]], Meta(max_length=MAX_ENTRIES)] = []
     uptime: _Age | None = None
     absences: Annotated[list[_Absence], Meta(max_length=MAX_ENTRIES)] = []
-    """Sidecars before version 0.5.0 send neither this nor the following fields."""
+    """How long each stopped member has been away.
+
+    Sidecars before version 0.5.0 send neither this nor the following fields.
+    """
     waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
     at_risk: _Ids = []
     inhibiting: _Keys = []
-    """Sidecars before version 0.6.0 send neither this nor the following field."""
+    """The check and the member of each alert that the sidecar raises, and that can inhibit other alerts.
+
+    Sidecars before version 0.6.0 send neither this nor the following field.
+    """
     outage_age: _Age | None = None
     restart_time: _Age | None = None
-    """Sidecars before version 0.7.0 send neither this nor the following fields."""
+    """The sidecar's setting ``cluster.restart_time``, in seconds.
+
+    Sidecars before version 0.7.0 send neither this nor the following fields.
+    """
     expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
     departed: _Ids = []
     write_probe: _WriteProbe | None = None
-    """Sidecars before version 0.8.0 do not send it."""
+    """The state of the sidecar's write probe. Sidecars before version 0.8.0 do not send it."""
 
 
 class _Seat(Struct):
@@ -255,7 +267,7 @@ _Overrides = Annotated[list[msgspec.Raw], Meta(max_length=MAX_ENTRIES)]
 
 
 class ReportDocument(Struct):
-    """The direct evidence of one sidecar."""
+    """The report that a sidecar shares with the others: its contacts, its node's state, its problems."""
 
     version: int
     node: _Node
@@ -505,7 +517,10 @@ def _decode_roster(received: _Roster | None) -> ReportedRoster | None:
 
 
 def _seat_name(name: str) -> str:
-    """Return a reported seat's name if it looks like a host name, else "A voter". Notifications show it."""
+    """Return the name of a departed voter from a report if it looks like a host name, else "A voter".
+
+    Notifications show this name.
+    """
     return name if all(map(HOST_NAME.fullmatch, name.split("."))) else "A voter"
 
 

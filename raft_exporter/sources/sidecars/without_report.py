@@ -19,7 +19,10 @@ SEALED_WITHOUT_ID: Final = f"{WITHOUT_ID}: it is sealed"
 
 
 class UnnamedNode(Struct, frozen=True, omit_defaults=True):
-    """What a sidecar knows about a node whose id it lacks. Sidecars before 0.8.0 send only ``error``."""
+    """The answer to a request for a report, from a sidecar that does not know the id of its node yet.
+
+    It has what the sidecar does know about the node. Sidecars before version 0.8.0 send only ``error``.
+    """
 
     error: str
     not_joined: bool = False

@@ -134,7 +134,7 @@ class Telemetry:
             self._timers[timer] = count_before + count, sum_before + total
 
     def main_loop(self, signs: Signs, at: float) -> None:
-        """Add the signs of the main loop in one scrape or packet with Raft metrics."""
+        """Record the samples of the main loop's metrics in one scrape or packet with Raft metrics."""
         self._main_loop.add(signs, at)
 
     def leader_heard(self, at: float) -> None:

@@ -25,7 +25,7 @@ _SHORT_SNAPSHOT: Final = 2.0
 
 A shorter one may already be over: its end shows only in the next saturation sample.
 """
-# The search is several times faster if the pattern begins with plain text.
+# This pattern begins with plain text, because that makes the search several times faster.
 _STATSD: Final = re.compile(
     rb"raft\.(?<![^.\n]raft\.)(?:(thread\.main\.saturation[.:])|(leader\.lastContact[.:])"
     rb"|(net\.rpcEnqueue[.:][^\n]*InstallSnapshot))"
@@ -45,7 +45,10 @@ class Signs(NamedTuple):
     snapshots: int = 0
 
     def since(self, before: Signs) -> Signs:
-        """Return the signs since an earlier response. A lower number means that the process restarted."""
+        """Return how many samples were added since an earlier response.
+
+        A lower count means that the process has restarted.
+        """
         return Signs(*(now if now < old else now - old for now, old in zip(self, before, strict=True)))
 
 
@@ -67,7 +70,7 @@ class MainLoop:
         return self._snapshot_at > NEVER and self.at - self._snapshot_at >= _SHORT_SNAPSHOT
 
     def add(self, signs: Signs, at: float) -> None:
-        """Add the signs from telemetry that arrived at the time ``at``.
+        """Record the samples of the main loop's metrics in telemetry that arrived at the time ``at``.
 
         While a node installs a snapshot, its main loop does nothing else. That is not a fault, so the main
         loop counts as working until the snapshot ends.
@@ -92,13 +95,16 @@ class MainLoop:
 
 
 def in_packet(packet: bytes) -> Signs:
-    """Return the signs in a statsd packet."""
+    """Return how many samples of the main loop's metrics a statsd packet contains."""
     found = Counter(match.lastindex for match in _STATSD.finditer(packet))
     return Signs(found[1], found[2], found[3])
 
 
 def in_response(body: bytes) -> Signs:
-    """Return the signs in a Prometheus response. They count from the start of the process."""
+    """Return the sample counts of the main loop's metrics in a Prometheus response.
+
+    They count from the start of the process.
+    """
     saturation = last_contact = snapshots = 0
     for name, labels, value in samples(body, _PROMETHEUS, Counter()):
         if not 0 <= value < 2**53:

@@ -42,8 +42,8 @@ class StatsdSource:
     """Receives packets, passes their content to :class:`Telemetry`, and relays each packet unchanged.
 
     statsd has no authentication, so each line counts as the node's, unless it has another system's prefix.
-    The content of a packet is never logged. ``now`` returns the observed time. ``system`` returns the node's
-    system, or None if that is unknown.
+    The content of a packet is never logged. ``now`` returns the time in seconds. ``system`` returns the
+    node's system, or None if that is unknown.
     """
 
     def __init__(
@@ -116,7 +116,7 @@ class StatsdSource:
             self._relay.close()
 
     def take(self, data: bytes, at: float) -> None:
-        """Evaluate the lines that arrived at ``at``."""
+        """Parse the statsd lines that arrived at the time ``at``, and pass their Raft metrics on."""
         if system := self._system():
             data, others = without_other_systems(data, system)
             for other in others:

@@ -52,9 +52,9 @@ _MAX_DIFFERENCE: Final = 0.010
 In captured packets, they differ by up to 0.00042 s.
 """
 _MAX_SCORE: Final = 16
-"""The limit of the :class:`Deduplicator`'s score in both directions."""
+"""The limit, in both directions, of the score that says whether each heartbeat arrives as two lines."""
 _SINGLE: Final = 4
-"""How much a heartbeat line without a duplicate subtracts from the :class:`Deduplicator`'s score."""
+"""How much a heartbeat line without a duplicate lowers the score that says whether lines come in pairs."""
 _MAX_UNTAGGED: Final = 16
 """How many untagged heartbeat lines in a row show that the sink has stopped using tags.
 
@@ -145,8 +145,8 @@ class Deduplicator:
                 untagged.setdefault(heartbeat.peer.removesuffix(self._host), []).append(heartbeat.seconds)
         for peer, values in untagged.items():
             unique += [Heartbeat(peer, seconds) for seconds in self._without_pairs(peer, values, at)]
-        # Lower the score at most once per packet, because one lost packet leaves a line of every peer without
-        # its duplicate.
+        # Lower the score that says whether heartbeat lines come in pairs at most once per packet, because one
+        # lost packet leaves a line of every peer without its duplicate.
         if self._found_single:
             self._rate(-_SINGLE)
             self._found_single = False
