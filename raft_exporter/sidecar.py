@@ -94,7 +94,7 @@ The node can be down, so evidence may never arrive.
 _TEST_ALERT_SECONDS: Final = 600.0
 """Seconds after which the test alert ends by itself."""
 _DRAIN: Final = 0.8
-"""Seconds to wait for the answers to open probes when the sidecar stops."""
+"""Seconds to wait for the members' answers to unfinished probes when the sidecar stops."""
 
 
 class Sidecar:
@@ -220,7 +220,7 @@ class Sidecar:
         return target_groups(self.state, self._others.urls())
 
     def checkup(self) -> Checkup:
-        """Return the diagnostics of this sidecar."""
+        """Return this sidecar's diagnostics of its own setup, which the command ``doctor`` shows."""
         config = self._config
         configured = {
             "observer": bool(config.observer.listen),
@@ -258,15 +258,15 @@ class Sidecar:
         return checkup(self.state, around, self._now())
 
     def ready(self) -> bool:
-        """Return whether the sidecar has received evidence, or has waited long enough for it."""
+        """Return whether any source has delivered data, or the sidecar has waited long enough for it."""
         return self.state.inputs.heard or self._now() - self.state.started_at > _PATIENCE
 
     def _now(self) -> float:
-        """Return the observed time."""
+        """Return the observed time: monotonic seconds that leave out the pauses of this process."""
         return self._clock.read(self._real())
 
     def _take(self, evidence: Evidence) -> None:
-        """Pass one piece of evidence from a source to the cluster state."""
+        """Pass one piece of evidence, such as a probe's result, from its source to the cluster state."""
         if isinstance(evidence, NodeIdentity) and evidence.id:
             self._check_stored_node(evidence.id)
         self._notice_pause()
@@ -292,11 +292,15 @@ class Sidecar:
         self.state.take(evidence, now)
 
     def _tick(self) -> None:
-        """Run one cycle. After an error, the health checks report that they can't tell."""
+        """Run the failure detector and the health checks once.
+
+        If that raises an error, the health checks report that they can't tell the cluster's health.
+        """
         try:
             self._detect()
         except Exception as error:
-            # The cluster state may be outdated now, so no health check may draw conclusions from it.
+            # The cluster state may be outdated after the error, so no health check may draw conclusions from
+            # it.
             self.health.fail(error)
             raise
 
@@ -304,12 +308,12 @@ class Sidecar:
         """Run the failure detector, and the health checks if due. Record events, and update the sources."""
         self._notice_pause()
         now = self._clock.tick(self._real())
-        # Change the clock's limit only after the tick. A smaller limit before the tick would turn the clock
-        # back.
+        # ``limit`` is the most that the clock advances between two ticks. Change it only after the tick,
+        # because a smaller limit before the tick would turn the clock back.
         self._clock.limit = self.state.thresholds.unit
         isolated = self.state.isolated
-        # Name the node after its host only if reports are on, because the other sidecars learn that name from
-        # the reports. Without reports, the sidecars would use different names for one member.
+        # Name the node after its host only if the sidecars exchange reports, because the other sidecars learn
+        # that name from the reports. Without them, the sidecars would use different names for one member.
         if self._config.reports.enabled:
             self.state.set_host_name(short_name_at(host_of(self.state.node.address)))
         transitions = self.state.detect(now)
@@ -447,8 +451,9 @@ class Sidecar:
     def _to_store(self) -> Stored:
         """Return the state to save. While no members are known, the database keeps its stored members."""
         memory = self.state.remember(self._now()) if self.state.members else None
-        # A roster that was taken from the reports is stored only if the sidecars share a secret. Without a
-        # secret, any program at a member's address could have sent that roster.
+        # If the roster (the voters that the cluster should have) came from another sidecar's report, store it
+        # only if the sidecars share a secret. Without a secret, any program at a member's address could have
+        # sent it.
         is_trusted = not self.state.roster.is_adopted or self._config.reports.token_file is not None
         return Stored(
             memory,
@@ -460,7 +465,7 @@ class Sidecar:
         )
 
     def _check_stored_node(self, node: str) -> None:
-        """Forget the restored overrides and roster if the database was not written for the node ``node``.
+        """Forget the restored overrides and expected voters if they were not stored for ``node``.
 
         The cluster state drops the restored members by itself.
         """

@@ -35,7 +35,7 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
 }
 _BLIND_SPOT: Final = "can't see"
 _UNUSED: Final = {NOT_USED, "not available"}
-"""The texts of the checks whose hint is about an optional part."""
+"""The texts that mark a line of ``doctor`` as being about an optional feature."""
 
 
 @click.command(epilog="Example: raft-exporter doctor")

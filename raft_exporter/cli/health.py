@@ -46,8 +46,8 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         is_terminal = sys.stdout.isatty()
         # A script can also compare the whole output with "ok", so a healthy cluster prints nothing else.
         is_bare = found.effect == Effect.HEALTHY and not is_terminal
-        # Print the line with the effect only into a pipe. In a terminal, it would look like a second verdict,
-        # and each problem's text begins with its effect anyway.
+        # Print the line that sums up the cluster, such as "At risk", only into a pipe. In a terminal, it
+        # would look like a second status word, and each problem's text begins with its effect anyway.
         if not is_bare and not is_terminal:
             Terminal().show(EffectLine(found))
         Terminal().show(

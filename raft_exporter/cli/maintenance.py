@@ -30,7 +30,7 @@ from raft_exporter.web.client import SidecarClient
 _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 _RESERVED_WITHIN: Final = 10.0
-"""Seconds that the sidecars get to agree on the reservation, even if ``--wait`` is shorter."""
+"""Seconds that the sidecars get to agree on which member restarts next, even if ``--wait`` is shorter."""
 _INTERVAL: Final = 0.25
 
 _whole_host_option: Final = click.option(
@@ -114,8 +114,8 @@ def start(
     began = time.monotonic()
     turns: dict[str, _Turn] = {}
     with ExitStack() as undo:
-        # Reserve one system after the other, in the same order on each host. Otherwise, two hosts could each
-        # hold one reservation, and wait for the other.
+        # Reserve the restart in one system after the other, in the same order on each host. Otherwise, two
+        # hosts could each hold one reservation, and wait for the other.
         for system, client in clients.items():
             left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
             turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
@@ -162,7 +162,8 @@ def _end(client: SidecarClient, system: str, member: str, reason: str | None, au
     advice = client.restart_advice(member)
     override, name = _override_of(client, advice.id), named(advice, system)
     if override is None and system:
-        # This is no error: each system's maintenance ends by itself, and not all at the same time.
+        # A member that is not in maintenance is no error here: each system's maintenance ends by itself, and
+        # not all at the same time.
         show(f"{name} is not in maintenance")
     elif override is not None and override.until_online is False:
         show(f"{name} is not in maintenance. Its override by {override.author} stays.")
@@ -238,7 +239,7 @@ def _wait_for_turns(
 
 
 def _is_pending(advice: RestartAdvice) -> bool:
-    """Return whether a restart is safe, and only its reservation is missing.
+    """Return whether a restart is safe, but the sidecars have not yet reserved it for this member.
 
     A sidecar that makes no reservations, as without reports, never counts as pending.
     """

@@ -185,7 +185,7 @@ class _Result:
         }
 
     def as_json(self, unused_blocks: Mapping[str, int]) -> Mapping[str, Any]:
-        """Return built-in types with Unix times, and durations in seconds."""
+        """Return the result of ``rehearse`` for ``--json``, with Unix times, and durations in seconds."""
         return {
             "evidence": {
                 "from": self._recorded.began,

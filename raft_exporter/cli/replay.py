@@ -1,6 +1,6 @@
 """Replays recorded evidence, with the recorded thresholds or with others.
 
-The replay uses the same cluster state and failure detector as the sidecar, at the same observed times.
+The replay uses the same cluster state and failure detector as the sidecar, with the recorded times.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ AS_RECORDED: Final = Settings()
 
 
 class VerdictChange(Struct, frozen=True):
-    """The new state of a member at the observed time ``at`` and the Unix time ``wall``.
+    """The new state of a member at the time ``at`` of the replay (as a Unix time: ``wall``).
 
     ``before`` is None if the member joined or was restored as offline, ``after`` is None if it left.
     ``silent_for`` is the time since the last contact in seconds, None if there was none.
@@ -63,9 +63,9 @@ class Replay:
         """The thresholds at the beginning; None without any records."""
         self.records = 0
         self.at = 0.0
-        """Observed time of the latest record. It continues from one recording to the next."""
+        """The replay's time at the latest record, in seconds. It continues from one recording to the next."""
         self.ends: list[float] = []
-        """The observed times at which one recording ended and the next one followed, as after a restart."""
+        """The times of the replay at which one recording ended and the next one began."""
         self.policies: list[Thresholds] = []
         """The distinct thresholds with which the recordings began."""
         self._offset = 0.0
@@ -115,7 +115,7 @@ class Replay:
         return self.members[peer].name if peer in self.members else peer
 
     def keep_last(self, seconds: float) -> None:
-        """Keep only the changes of the last seconds."""
+        """Keep only the members' state changes in the last ``seconds`` of the replay."""
         self.began = max(self.began, self.ended - seconds)
         self.changes = [each for each in self.changes if each.wall >= self.began]
 

@@ -33,7 +33,7 @@ A member that has just stopped is not detected immediately.
 
 _INTERVAL: Final = 0.5
 _REPEAT: Final = 60.0
-"""Seconds after which the command prints again what it is waiting for, if that has not changed."""
+"""Seconds after which ``--wait`` prints again why the restart is not safe, if the reason is the same."""
 
 
 @click.command(epilog="Example: raft-exporter safe-to-restart n2 --wait 10m")
@@ -89,7 +89,10 @@ def are_safe(advice: Iterable[RestartAdvice]) -> bool:
 
 
 def described(advice: Mapping[str, RestartAdvice]) -> Iterator[Paragraph]:
-    """Yield the lines with the advice of each system. If any system refuses, only the refusals are shown."""
+    """Yield the lines that say whether a member can be restarted, for each system on its host.
+
+    A system is Vault, Consul or the like. If any system refuses the restart, only the refusals are shown.
+    """
     refusals = {system: each for system, each in advice.items() if not each.safe}
     for system, each in (refusals or advice).items():
         yield from map(Paragraph, _lines(replace(each, name=named(each, system))))
@@ -131,7 +134,7 @@ def next_advice(restarts: Mapping[str, ServersBySystem]) -> dict[str, RestartAdv
 
 
 def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
-    """Return the advice of the first system, which decides the order."""
+    """Return the restart advice of the host's first system, which decides the order of the restarts."""
     return next(iter(advice.values()))
 
 

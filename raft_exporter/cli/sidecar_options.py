@@ -44,6 +44,8 @@ def with_client(command: Callable[..., None]) -> Callable[..., None]:
 class SidecarChoice:
     """The sidecars that a command can ask, and the choice among them.
 
+    A host can have one sidecar for each system that it runs, such as Consul and Nomad.
+
     ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None.
     """
 
@@ -52,7 +54,7 @@ class SidecarChoice:
         self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
-        """The sidecars of this host, if any of them is an instance of the template unit.
+        """The sidecars of this host, if any of them is an instance of systemd's template unit.
 
         Otherwise, the list is empty, and commands use the default socket or port.
         """
@@ -79,10 +81,11 @@ class SidecarChoice:
         return client
 
     def system_of(self, member: str) -> str:
-        """Return the system whose sidecar gets an override of ``member``. Empty without :attr:`candidates`.
+        """Return the system, such as Consul, whose sidecar gets an operator's override of ``member``.
 
         If exactly one system has a member with exactly this name or id, that is the one. Otherwise, it is the
-        first system in which the name fits a member, or whose sidecar can't list its members.
+        first system in which the name fits a member, or whose sidecar can't list its members. The result is
+        empty if there is no choice, because :attr:`candidates` is empty.
         """
         members = {system: _members_of(each) for system, each in self.candidates.items()} if member else {}
         fitting = [
@@ -100,8 +103,8 @@ class SidecarChoice:
     def all(self, *, with_copies: bool = False) -> dict[str, SidecarClient]:
         """Return the sidecars to ask, by the name of their system. A single sidecar has an empty name.
 
-        Normally, a host counts as having several sidecars only if one of them is an instance of the template
-        unit. With ``with_copies``, copies of the plain unit count too.
+        Normally, a host counts as having several sidecars only if one of them is an instance of systemd's
+        template unit. With ``with_copies``, copies of the ordinary unit file count too.
         """
         if with_copies and len(self._all) > 1:
             return self._by_system()

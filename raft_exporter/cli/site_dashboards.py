@@ -1,4 +1,7 @@
-"""Adapts the shipped dashboards to a site. The templates of the Helm chart do the same."""
+"""Adapts the shipped Grafana dashboards to the labels and addresses that a user's Prometheus has.
+
+The templates of the Helm chart do the same.
+"""
 
 from __future__ import annotations
 
@@ -15,7 +18,10 @@ RUNBOOK_LINK: Final = "${sidecar:raw}/page/runbook.html"
 
 
 def adapted_dashboard(text: str, site: Site) -> str:
-    """Return the JSON of a dashboard for a site. The variables keep their names."""
+    """Return the JSON of a dashboard with the labels and the runbook URL of ``site``.
+
+    The dashboard's variables keep their names.
+    """
     label = site.cluster_label
     for shipped in (
         "cluster=~",

@@ -1,4 +1,4 @@
-"""What differs between sites: the options that the commands ``rules`` and ``dashboards`` share."""
+"""The options of ``rules`` and ``dashboards`` that describe the labels and addresses of a Prometheus."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Site(Struct, frozen=True):
 
 
 def checked(read: Callable[[str], str]) -> Callable[[click.Context, click.Parameter, Any], Any]:
-    """Return the callback of an option that ``read`` checks. It ignores empty values."""
+    """Return a click callback that validates an option's values with ``read``, and ignores empty ones."""
 
     def callback(_: click.Context, option: click.Parameter, value: Any) -> Any:
         try:
@@ -48,7 +48,7 @@ def checked(read: Callable[[str], str]) -> Callable[[click.Context, click.Parame
 
 class _Selector(click.types.StringParamType):
     def split_envvar_value(self, rv: str) -> list[str]:
-        """Return the variable's value as one selector. Unlike click, do not split it at spaces."""
+        """Return an environment variable as one label selector. Unlike click, do not split it at spaces."""
         return [rv]
 
 
@@ -57,7 +57,7 @@ def _all_selectors(context: click.Context, option: click.Parameter, value: Any) 
 
 
 def site_options(command: _F) -> _F:
-    """Add the options that rules and dashboards must agree on."""
+    """Add the options, such as ``--cluster-label``, that ``rules`` and ``dashboards`` both need."""
     options = (
         click.option(
             "--cluster-label",

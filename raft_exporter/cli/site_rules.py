@@ -1,4 +1,7 @@
-"""Adapts the shipped rules to a site and to a rule engine. The templates of the Helm chart do the same."""
+"""Adapts the shipped alert rules to a user's labels and addresses, and to the engine that runs them.
+
+The templates of the Helm chart do the same.
+"""
 
 from __future__ import annotations
 
@@ -18,12 +21,12 @@ RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
 _PART: Final = re.compile(
     r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
 )
-"""Matches what a site changes in an expression: a list of cluster labels, or a scraped metric's name."""
+"""Matches what is adapted in a rule's expression: a list of cluster labels, or a scraped metric's name."""
 _ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
-"""The part of an expression that reads an alert."""
+"""Matches the part of a rule's expression that reads the series ``ALERTS``."""
 
 TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution", "raft_url")
-"""The labels that can change during an incident."""
+"""The labels that carry the texts and the link of an alert. They can change during an incident."""
 
 
 def _place(site: Site) -> str:
@@ -38,7 +41,7 @@ EXTERNAL: Final = "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{
 
 
 def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
-    """Return the content of a rule file for a site."""
+    """Return the content of the rule file ``text``, adapted to the labels of ``site`` and to ``engine``."""
     document: dict[str, Any] = yaml.safe_load(text)
     for group in document["groups"]:
         if engine == "managed":
@@ -47,8 +50,8 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
             if site.without_inhibition:
                 add_exceptions(rule)
             rule["expr"] = _expression(rule["expr"], site)
-            # This must come after ``_expression``, which would mistake the label ``raft_part_of`` for a
-            # metric.
+            # Call ``leave_out_parts`` only after ``_expression``. It adds the label ``raft_part_of``, which
+            # ``_expression`` would mistake for a metric.
             if site.without_inhibition:
                 leave_out_parts(rule)
             if "alert" in rule:

@@ -93,7 +93,7 @@ def _cluster(client: SidecarClient) -> ClusterView:
 
 
 class Watcher:
-    """Queries a sidecar repeatedly, and keeps its last answer while it does not respond."""
+    """Queries a sidecar for ``status --watch``, and keeps its last answer while it does not respond."""
 
     def __init__(self, client: SidecarClient, *, details: bool) -> None:
         self._client = client

@@ -30,14 +30,14 @@ _RESEND_DELAY: Final = 60.0
 
 
 class _Journey:
-    """Waits for the stages of the alert, and prints when it arrives at each."""
+    """Follows the test alert through its stages, such as Prometheus, and prints when it arrives at each."""
 
     def __init__(self, patience: float) -> None:
         self._patience = patience
         self._began = time.monotonic()
 
     def within_patience(self, condition: Callable[[], bool], longer: float = 0.0) -> bool:
-        """Wait for a condition, and return whether it is met."""
+        """Wait for a condition, at most ``--patience`` plus ``longer`` seconds. Return whether it is met."""
         end = time.monotonic() + self._patience + longer
         while not condition():
             if time.monotonic() >= end:
@@ -46,13 +46,16 @@ class _Journey:
         return True
 
     def arrives(self, stage: str, has_it: Callable[[], bool], why_not: Callable[[], str]) -> None:
-        """Wait until a stage has the alert."""
+        """Wait until the test alert has reached a stage, and print that.
+
+        After the timeout, raise ``why_not``.
+        """
         if not self.within_patience(has_it):
             raise _stuck(why_not())
         self.reached(stage)
 
     def reached(self, stage: str) -> None:
-        """Print a stage with the time since the start."""
+        """Print that the test alert has reached a stage, with the seconds since the start."""
         show(f"{time.monotonic() - self._began:5.1f} s  {stage}")
 
 
@@ -143,8 +146,8 @@ def _follow_to_receiver(journey: _Journey, managers: Alertmanagers) -> None:
         raise _stuck(mistake)
     journey.reached(f"its receivers: {managers.receivers()}")
     if rivals := managers.rivals():
-        # The first request that succeeds can belong to another alert, and the request for the test can fail
-        # later.
+        # Alertmanager counts the notifications of all alerts together. So the first one that succeeds can
+        # belong to another alert, and the one for the test alert can still fail later.
         journey.reached("other alerts use the same integration, so the test waits for a failure")
         journey.within_patience(lambda: bool(managers.failing()))
     else:

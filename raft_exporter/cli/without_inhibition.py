@@ -1,8 +1,8 @@
 """Rewrites the alert rules for ``rules --without-inhibition``, so that they need no inhibit rules.
 
-An alert that Alertmanager would inhibit then does not fire at all. For most tickets, the sidecar decides
-that, and marks them with ``raft_part_of``. For each other row of the table in
-``health/problems/inhibit_rules.py``, the rule gets an ``unless``.
+An alert that Alertmanager would inhibit then does not fire at all. For most warnings, the sidecar decides
+that: it sets the label ``raft_part_of`` if the problem is a part of another one. For the remaining inhibit
+rules in ``health/problems/inhibit_rules.py``, the rule of the inhibited alert gets an ``unless``.
 """
 
 from __future__ import annotations
@@ -25,11 +25,14 @@ RaftWritesUnknown and RaftNodeIsolated are left out, because a sidecar with one 
 know what the others report.
 """
 _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
-"""The alerts that can rest on a suspicion, so that ``raft_cluster_alert`` does not show whether they fire."""
+"""The alerts that can fire on an unconfirmed problem.
+
+For them, the metric ``raft_cluster_alert`` does not show whether they fire.
+"""
 
 
 def _needs_prometheus(row: InhibitRule, inhibited: str) -> bool:
-    """Return whether the rule of the alert ``inhibited`` needs an ``unless`` for this row of the table.
+    """Return whether the rule of the alert ``inhibited`` needs an ``unless`` for the inhibit rule ``row``.
 
     The rule needs one if no sidecar can decide the row. It also needs one if RaftTwoClusters inhibits the
     alert in the whole cluster. The sidecars' pages normally do not suppress each other, but while there are
@@ -40,7 +43,7 @@ def _needs_prometheus(row: InhibitRule, inhibited: str) -> bool:
 
 
 def _source(row: InhibitRule) -> str:
-    """Return the expression that is true while the inhibiting alert of a row applies.
+    """Return the expression that is true while the inhibiting alert of the inhibit rule ``row`` applies.
 
     If possible, it reads ``raft_cluster_alert``, and not ``ALERTS``: the inhibiting alert can be suppressed
     too, and some engines do not store ``ALERTS``.
@@ -49,7 +52,8 @@ def _source(row: InhibitRule) -> str:
     if row.alert in _SUSPICIONS or row.alert not in CHECK_OF_ALERT:
         return f'ALERTS{{alertname="{row.alert}", alertstate="firing"{matcher and f", {matcher}"}}}'
     check = f'raft_check="{CHECK_OF_ALERT[row.alert]}"'
-    # Read only present samples here, because the last sample of a dead sidecar must not hide a new page.
+    # With a matcher, read the metric without ``last_over_time``, because the last sample of a dead sidecar
+    # must not hide a new page.
     if matcher:
         return f"raft_cluster_alert{{{check}, raft_{matcher}}} >= 2"
     return f"last_over_time(raft_cluster_alert{{{check}}}[{PAGE_RANGE}s]) >= 2"
@@ -77,7 +81,7 @@ def _exceptions() -> dict[str, str]:
 
 
 EXCEPTIONS: Final = _exceptions()
-"""The lines to append to the expression of an alert, by its name."""
+"""The ``unless`` clauses that replace Alertmanager's inhibit rules, by the name of the inhibited alert."""
 
 
 def add_exceptions(rule: dict[str, Any]) -> None:
@@ -87,7 +91,7 @@ def add_exceptions(rule: dict[str, Any]) -> None:
 
 
 def leave_out_parts(rule: dict[str, Any]) -> None:
-    """Change the rule of a ticket in place, so that it ignores problems that are a part of another one."""
+    """Change the rule of a warning in place, so that it ignores problems that are a part of another one."""
     labels = rule.get("labels", {})
     if labels.get("severity") == "warning" and "check" in labels:
         own = f'raft_check="{labels["check"]}"'

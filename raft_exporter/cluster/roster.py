@@ -163,11 +163,10 @@ class Roster:
     def _fill(self, new_voters: Sequence[Seat]) -> None:
         """Decide which of the voters that have left are replaced by ``new_voters``, and forget those.
 
-        Each voter that has left has a vacant seat.
-
-        A new voter takes its own former seat, else a seat with its address or name, else the seat that became
-        vacant last. It takes the seat of a failed voter only if no other seat is vacant. So the routine
-        replacement of one host does not close the ticket about another host that has failed.
+        Each voter that has left has a vacant seat. A new voter takes its own former seat, else a seat with
+        its address or name, else the seat that became vacant last. It takes the seat of a failed voter only
+        if no other seat is vacant. So the routine replacement of one host does not close the ticket about
+        another host that has failed.
         """
         vacant = [
             seat

@@ -21,10 +21,7 @@ _PositiveTime: TypeAlias = Annotated[float, Meta(gt=0, le=1000, extra=_UNIT)]
 
 
 class Policy(Struct, frozen=True):
-    """The failure detector's thresholds as configured, in multiples of T.
-
-    T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s. The defaults come from measurements.
-    """
+    """The thresholds as configured: multiples of T. The defaults are measured."""
 
     suspect_after: Annotated[
         _PositiveTime,

@@ -55,7 +55,7 @@ def chart(now: float, writes: Iterable[Write], marks: Iterable[Mark]) -> Chart:
 
 
 def pages(notices: Iterable[Notice]) -> Iterator[Mark]:
-    """Yield a mark for each alert that reached the pager."""
+    """Yield a marker on the chart for each alert that reached the pager."""
     return (Mark(each.at, "paged") for each in notices if each.source == _PAGER and RESOLVED not in each.text)
 
 

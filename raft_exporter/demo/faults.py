@@ -91,17 +91,20 @@ class NodeFaults:
         self.killed: set[RaftNode] = set()
         self._frozen: set[RaftNode] = set()
         self.faulty: dict[RaftNode, str] = {}
-        """The nodes with a fault that is not hidden, each with the action that caused its latest fault."""
+        """The nodes with a fault that the user knows of, each with the action that caused it last."""
         self._hidden: tuple[RaftNode, str, str] | None = None
-        """The node with a hidden fault, the action, and what happened."""
+        """During a drill, the fault that the user has to find: its node, its action, and its description."""
 
     @property
     def in_drill(self) -> bool:
-        """Whether a fault is hidden."""
+        """Whether a drill is running: a node has a random fault, which the user has to find."""
         return self._hidden is not None
 
     def offered(self, node: RaftNode) -> tuple[str, ...]:
-        """Return the actions that make sense for a node. A drill offers none: they would reveal the fault."""
+        """Return the actions, such as ``kill``, that make sense for a node.
+
+        During a drill, in which the user has to find a hidden fault, there are none: they would reveal it.
+        """
         if self.in_drill:
             return ()
         useless = self.faulty.get(node, "heal")

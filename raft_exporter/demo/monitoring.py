@@ -28,7 +28,7 @@ Wrap = Callable[[list[str]], list[str]]
 
 
 class Watch(Struct, frozen=True):
-    """Settings of Prometheus and Alertmanager.
+    """The settings of the demo's Prometheus and Alertmanager.
 
     ``targets`` has the HOST:PORT of each sidecar, by the name of its cluster. Targets under the name "" get
     no ``cluster`` label. ``interval`` is the scrape and evaluation interval, and ``alertmanager`` is the text
@@ -69,7 +69,7 @@ class DemoMonitoring(ProcessGroup):
 
     @property
     def processes(self) -> list[Process]:
-        """The installed programs."""
+        """The processes of Prometheus and Alertmanager, as far as they are installed."""
         return [process for process in (self.alertmanager, self.prometheus) if process is not None]
 
     def targets(self) -> list[dict[str, Any]]:

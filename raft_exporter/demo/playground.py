@@ -28,9 +28,10 @@ _LENGTHS: Final = {str(length) for length in range(101)}
 
 
 class NodeRow(Struct, frozen=True):
-    """A node, the URL of its status page, its injected ``fault``, and the ``actions`` that the page offers.
+    """One node in the table on the demo's page.
 
-    ``reports`` are the states that the sidecars report, in the order of the rows.
+    ``page`` is the URL of its status page, ``fault`` its injected fault, and ``actions`` its buttons.
+    ``reports`` has the state that each sidecar reports for this node, in the order of the rows.
     """
 
     id: str
@@ -41,14 +42,17 @@ class NodeRow(Struct, frozen=True):
 
 
 class Offer(Struct, frozen=True):
-    """The main button of the demo's page, which suggests the next command. It is disabled without one."""
+    """The main button of the demo's page, which suggests the next command.
+
+    The button is disabled if ``command`` is empty.
+    """
 
     label: str
     command: str = ""
 
 
 class Latest(Struct, frozen=True):
-    """The latest command: what happened, when it was detected, and what the sidecars should report."""
+    """The user's latest command: what it did, when the sidecars detected it, and what they should report."""
 
     happened: str = "Three Raft nodes run on this machine, and a client writes to them."
     detected: str = ""
@@ -56,7 +60,7 @@ class Latest(Struct, frozen=True):
 
 
 class Status(Struct, frozen=True):
-    """What the page shows.
+    """What the demo's page shows.
 
     ``view`` is the cluster state to draw, None if no sidecar answers.
     ``alerts`` is None if Alertmanager does not answer. ``links`` are URLs by name, ``command`` queries a
@@ -93,7 +97,11 @@ def best_view(views: Views) -> ClusterView | None:
 
 
 def offer(rows: Sequence[NodeRow], view: ClusterView | None, *, in_drill: bool) -> Offer:
-    """Return the main button: it reveals a drill's answer, heals all faults, or else breaks the leader."""
+    """Return the main button of the demo's page.
+
+    During a drill, it reveals the hidden fault. Otherwise, it heals all faults, or breaks the leader if there
+    are none.
+    """
     if in_drill:
         return Offer("Show the answer", ANSWER)
     if any(row.fault for row in rows):
@@ -113,7 +121,7 @@ class Stopwatch:
         self.detected_at: float | None = None
 
     def describe(self, now: float, views: Views) -> str:
-        """Return when the problem was detected."""
+        """Return a sentence that says when the sidecars detected the fault, or that none has yet."""
         if self.detected_at is None:
             if _present(views) <= self._earlier_problems:
                 return "Not detected yet."
@@ -150,7 +158,7 @@ class Playground(http.server.ThreadingHTTPServer):
         self.status = msgspec.json.encode(status)
 
     def add(self, command: str) -> None:
-        """Add the command of a button."""
+        """Queue the command of a button that the user has pressed."""
         self._commands.put(command)
 
     def commands(self) -> Iterator[str]:

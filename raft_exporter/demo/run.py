@@ -47,7 +47,7 @@ _RESOLVED_WITHIN: Final = 600.0
 _HEALTHY_WITHIN: Final = 30.0
 _INTERVAL: Final = 0.2
 _LINES: Final = 200
-"""The number of lines that the page shows."""
+"""The number of the demo's latest output lines that its web page shows."""
 
 
 def run_demo(
@@ -141,7 +141,7 @@ class ChangeLog:
 
 
 class _Demo:
-    """A running demo. ``received`` are the stop signals received so far."""
+    """A running demo. ``received`` collects the stop signals, such as SIGINT, that have arrived."""
 
     def __init__(
         self,

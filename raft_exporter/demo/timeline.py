@@ -24,7 +24,7 @@ _RAFT_LOG: Final = re.compile(
 
 
 class Notice(Struct, frozen=True):
-    """What a ``source`` reported at the Unix time ``at``.
+    """One line of the demo's timeline: what ``source`` reported at the Unix time ``at``.
 
     ``repeats`` counts further reports with the same text, the last one at ``last_at``.
     """
@@ -74,9 +74,9 @@ def from_alertmanager(notifications: Iterable[Notification]) -> Iterator[Notice]
 
 
 def merge(reports: Iterable[Notice], since: float) -> list[Notice]:
-    """Return the notices from the time ``since`` on, in order of time.
+    """Return the lines of the timeline from the time ``since`` on, in order of time.
 
-    If a source repeats its previous notice, the repetition is only counted in ``repeats``.
+    If a source repeats its previous text, the repetition is only counted in ``repeats``.
     """
     merged: list[Notice] = []
     latest: dict[str, int] = {}

@@ -43,7 +43,7 @@ class Writer:
         self._thread = threading.Thread(target=self._write, name="writer")
 
     def reset(self) -> None:
-        """Set both counts to 0."""
+        """Set the counts of committed and failed writes to 0."""
         self._reset_at = time.monotonic()
         self.committed = self.failed = 0
 

@@ -30,7 +30,7 @@ class Target(NamedTuple):
 
 
 class ScrapeFinding(NamedTuple):
-    """A mistake in the scrape configuration (``is_mistake``), or else a doubt whether it is correct."""
+    """A mistake in the scrape configuration (``is_mistake``), or else a warning that it may be wrong."""
 
     text: str
     is_mistake: bool = False

@@ -48,11 +48,11 @@ class ClusterContext(NamedTuple):
     address: str = ""
     data_dir: str = ""
     own_names: frozenset[str] = frozenset()
-    """The names by which the step of a problem can refer to the host on which ``doctor`` runs."""
+    """The names by which the advice for a problem can refer to the host on which ``doctor`` runs."""
     namespace: str = ""
     """The Kubernetes namespace, if ``doctor`` runs in the server's pod."""
     elsewhere: OtherSidecar | None = None
-    """The answer of another sidecar, if this one can't judge the cluster, and that one can."""
+    """The answer of another sidecar that can judge the cluster, if the sidecar on this host can't."""
 
     @property
     def healths(self) -> list[HealthView]:

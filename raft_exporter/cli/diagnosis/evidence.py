@@ -62,8 +62,8 @@ class Diagnosis:
         # A busy host is not a fault by itself, so the pressure is shown only during a problem.
         self._pressure = host_state.pressure() if self._is_unwell else []
         self.service, host = service, HostChanges(service, self._since)
-        # Check only during a problem whether this host has its Raft address. Behind NAT, even a healthy host
-        # does not have it.
+        # Check only during a problem whether this host has the server's Raft address. Behind NAT, even a
+        # healthy host does not have it.
         address = self._context.address if self._is_unwell else ""
         with ThreadPoolExecutor() as pool:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)

@@ -16,7 +16,10 @@ from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
 
 _AROUND: Final = 5000
-"""How many lines are read before a crash, and how many after it. The rest of longer stacks is skipped."""
+"""How many lines of the journal are read before a server's crash, and how many after it.
+
+The rest of a longer stack dump is skipped.
+"""
 _LONGEST_STACKS: Final = 600.0
 """The longest time, in seconds, that the journal is assumed to need for storing the stacks of one crash."""
 _PRECISION: Final = 0.02

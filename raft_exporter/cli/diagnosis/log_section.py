@@ -74,7 +74,8 @@ def log_section(
     head += ["It ends over a minute before the problem began."] * is_old
     if fits is None:
         return [*head, *_under_titles(entries, is_short=False)]
-    # Show only the last lines, because a selection of a healthy server's errors would suggest a fault.
+    # Without a problem, show only the last lines, because a selection of a healthy server's errors would
+    # suggest a fault.
     if not has_problem:
         entries = [each._replace(rank=_OTHER) for each in entries if each.title == _LAST] or entries
     # The log ends before the problem began, so its errors would wrongly look like the cause. Show only a
@@ -113,7 +114,8 @@ def _entries(excerpt: Excerpt, since: float) -> Iterator[_Entry]:
     yield from _ranked("Before the last start:", excerpt.before_restart)
     yield from _ranked(_LAST, excerpt.last)
     for line, count in excerpt.frequent:
-        # These lines rank one level lower, because an error among the last lines matters more.
+        # Other frequent errors and warnings rank one level lower than usual, because an error among the last
+        # lines matters more.
         rank = _RANK_OF_LEVEL[level(line) - 1]
         yield _Entry("Other recent errors and warnings:", f"{count}x {line.text}", rank)
     for line, count in excerpt.of_sidecar:

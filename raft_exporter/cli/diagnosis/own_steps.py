@@ -1,7 +1,7 @@
-"""Rewords the steps that would send the reader of ``doctor`` to ``doctor`` on the same host.
+"""Rewords advice that would send the reader of ``doctor`` to ``doctor`` on the same host.
 
-The steps are written for a notification, such as "Run raft-exporter doctor on n1 to see the log". On n1,
-the reader has just done that.
+The advice is written for a notification, such as "Run raft-exporter doctor on n1 to see the log". On n1, the
+reader has just done that.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _DOCTOR: Final = r"raft-exporter doctor(?: --system [^\s.]+)?"
 
 
 def without_self_references(health: HealthView, own: Set[str], others: Set[str]) -> HealthView:
-    """Return the health with steps that do not tell the reader to run ``doctor`` on this host.
+    """Return the health with advice that does not tell the reader to run ``doctor`` on this host.
 
     ``own`` has the names of this host, and ``others`` the names of the other members.
     """
@@ -38,9 +38,9 @@ def without_self_references(health: HealthView, own: Set[str], others: Set[str])
 
 
 def reworded(text: str, *, own: Set[str], others: Set[str], about: str = "") -> str:
-    """Return a step in which "run raft-exporter doctor" on this host becomes "read the output below".
+    """Return advice in which "run raft-exporter doctor" on this host becomes "read the output below".
 
-    ``own`` has the names of this host, and ``others`` the names of the other members. If the step only says
+    ``own`` has the names of this host, and ``others`` the names of the other members. If the advice only says
     "there", it means the members that it has named before, or else those that the summary ``about`` names.
     """
     names = "|".join(map(re.escape, sorted({*own, *others}, key=len, reverse=True)))

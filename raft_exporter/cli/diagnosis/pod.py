@@ -58,7 +58,8 @@ def describe_commands(
 ) -> Iterator[RenderableType]:
     """Yield how to see what has happened to other members, whose pods may not be running.
 
-    A command is left out if one of the ``steps``, which the output has already shown, ends with it.
+    A command is left out if the output has already shown it, at the end of one of the advice texts in
+    ``steps``.
     """
     for member in members:
         pod = pod_name("", member.address) or member.name

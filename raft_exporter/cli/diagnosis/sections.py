@@ -1,4 +1,4 @@
-"""The first two parts of the output of ``doctor``: the answer, and the changes."""
+"""The first two parts of the output of ``doctor``: what is wrong, and what has changed lately."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _PAST_PROBLEMS: Final = 3
 
 
 def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) -> Iterator[RenderableType]:
-    """Yield the effect, the present and the recent problems, and the other hosts to look at.
+    """Yield the cluster's state in one line, its present and recent problems, and the hosts to look at.
 
     With ``is_brief``, the recent problems are left out while there is a present one.
     """
@@ -69,7 +69,7 @@ def _problems(health: HealthView, context: ClusterContext) -> Iterator[Renderabl
 
 
 def process_state(process: ServerProcess | None, now: float) -> Iterator[RenderableType]:
-    """Yield what is unusual about the process."""
+    """Yield a note for ``doctor`` if the server's process is paused, or does not listen on a port yet."""
     if process and process.is_paused:
         yield Paragraph(
             f"The server process is paused. To resume it: kill -CONT {process.folder.name}", "bold"
@@ -83,7 +83,7 @@ def process_state(process: ServerProcess | None, now: float) -> Iterator[Rendera
 
 
 def changes_section(changes: Sequence[Change], unread: Sequence[str]) -> Iterator[RenderableType]:
-    """Yield the changes, and what can't be read."""
+    """Yield the section "What has changed" of ``doctor``, with a note about what it could not read."""
     if changes or unread:
         yield Styled("What has changed:", "bold")
     for change in changes:

@@ -46,7 +46,10 @@ _SETTINGS: Final = {
 
 
 class Look(NamedTuple):
-    """What the server at a URL has answered. ``region`` is the Nomad region that was requested, or empty."""
+    """What ``status --node`` has learned from the server at a URL: its system, and the autopilot state.
+
+    ``region`` is the Nomad region that was requested, or empty.
+    """
 
     system: ServerSystem
     region: str

@@ -1,4 +1,4 @@
-"""Checks a plan's cluster, token and client certificate, and decides whether to create a token."""
+"""Checks the cluster, token and client certificate for a new sidecar, and whether to create a token."""
 
 from __future__ import annotations
 

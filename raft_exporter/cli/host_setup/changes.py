@@ -204,8 +204,8 @@ def _join_file(plans: Sequence[SidecarPlan], path: Path) -> Iterator[SetupChange
     def text() -> str:
         return join_text({plan.system.name: plan.shared() for plan in plans})
 
-    # Build the text now. If the other hosts could not join with it, the error then comes before anything has
-    # changed.
+    # Build the join file's text already while planning. If the other hosts could not join with it, the error
+    # then comes before anything has changed.
     wanted = text()
     is_current = os.path.lexists(path) and _existing_join_text(path) == wanted
     if not is_current or any(plan.administrator for plan in plans):

@@ -52,7 +52,7 @@ def old_version(path: Path) -> Path:
 
 
 def new_version(path: Path) -> Path:
-    """Return where a new token waits until the server accepts it."""
+    """Return the path at which a new token is kept until the server accepts it."""
     return path.with_name(f"{path.name}.setup-new")
 
 

@@ -70,7 +70,7 @@ def run_doctor(plan: SidecarPlan) -> bool:
 
 
 def _settled_checks(client: SidecarClient) -> Sequence[Check]:
-    """Return the checks as soon as none fails, or when a new sidecar has had time for them."""
+    """Return the results of ``doctor`` as soon as none fails, or when a new sidecar has had enough time."""
     deadline = time.monotonic() + client.first_seconds_left()
     while True:
         checks = client.checkup().checks

@@ -82,7 +82,7 @@ class SidecarPlan:
 
     @property
     def hosts(self) -> list[str]:
-        """The hosts of the members."""
+        """The hosts of the cluster's members, sorted."""
         return sorted({parse_address(address)[0] for address in self.members})
 
     @property

@@ -42,8 +42,8 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
         if options.wants_write_probe(system.name) or options.token:
             _check_token(plan, options)
     elif administrator.can_add_probe_rule:
-        # Add the rule even without --write-probe. The old token may have had the permission from another
-        # policy, which the new token lacks.
+        # Add the write probe's rule to the policy even without --write-probe. The old token may have had the
+        # permission from another policy, which the new token lacks.
         plan.policy_editor = administrator
     elif administrator.keeps_other_policy:
         plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
@@ -57,7 +57,8 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     if not error.is_refusal:
         plan.warnings.append(f"can't test whether the sidecar has {_permission(plan)}: {error}")
         return
-    # Only warn, because a joining host needs its sidecar even if the probe can't work yet.
+    # If the server refuses the write probe on a joining host, only warn: that host needs its sidecar even if
+    # the probe can't work yet.
     if system.name in options.joined:
         plan.warnings.append(
             f"{system.title} refuses the write probe, which needs {_permission(plan)}. On a host with an "

@@ -485,11 +485,10 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
 def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterator[tuple[Problem, Witness]]:
     """Yield each problem that may be exported, with the level that says how much this sidecar knows.
 
-    The level is the whole part of the series' value.
-
-    Usually, that is this sidecar's own level. Two kinds of agreed problems get the highest level at any
-    sidecar: those that need no vote, and a lost quorum or missing leader, which the verdict has already
-    proven. Of the suspected problems, only those about an outage are exported.
+    The level becomes the whole part of the series' value. Usually, a problem gets this sidecar's own level.
+    Two kinds of agreed problems get the highest level at any sidecar: those that need no vote, and a lost
+    quorum or missing leader, which the verdict has already proven. Of the suspected problems, only those
+    about an outage are exported.
     """
     for problem in notices.problems:
         if problem.check.needs_one_sidecar or problem.check.meaning.claims_no_majority:

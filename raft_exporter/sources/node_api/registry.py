@@ -5,7 +5,7 @@ If one URL has the state of a program, describe it in ``config/programs.yml``. T
 1. Write the module ``NAME.py`` in this folder, with a class ``NameAdapter`` derived from ``Adapter``.
 2. Add NAME to ``System`` in ``config/schema.py``.
 3. Write ``deploy/examples/NAME/raft-exporter.yml``, and describe the system in ``docs/systems.md``.
-4. If the advice in its alerts or its recovery differ from those of a Go service, add it to ``config/profiles.yml``.
+4. If its alerts or its recovery need other advice than a Go service, add it to ``config/profiles.yml``.
 5. Run ``make generate`` to update the reference pages.
 
 To add a fact that a server reports:
