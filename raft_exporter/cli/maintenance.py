@@ -36,7 +36,7 @@ _INTERVAL: Final = 0.25
 _whole_host_option: Final = click.option(
     "--whole-host",
     is_flag=True,
-    help="InhibitRule the servers of all sidecars on this host, as for a reboot.",
+    help="Cover the servers of all sidecars on this host, as for a reboot.",
 )
 
 

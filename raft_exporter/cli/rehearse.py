@@ -18,7 +18,7 @@ from rich.text import Text
 from raft_exporter.cli.bundle_file import DOCUMENTS, EVIDENCE, read_evidence
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import json_option, show, show_json
-from raft_exporter.cli.replay import Replay, Settings, Summary, VerdictChange, replay, side_by_side, summaries
+from raft_exporter.cli.replay import Replay, Settings, StateChange, Summary, replay, side_by_side, summaries
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.cluster.states import State
@@ -262,7 +262,7 @@ def _summary_as_json(summary: Summary) -> dict[str, Any]:
     return asdict(summary) | {"said_after": summary.detected_after}
 
 
-def _as_json(change: VerdictChange | None) -> dict[str, Any] | None:
+def _as_json(change: StateChange | None) -> dict[str, Any] | None:
     if change is None:
         return None
     return {
@@ -273,7 +273,7 @@ def _as_json(change: VerdictChange | None) -> dict[str, Any] | None:
     }
 
 
-def _cell(change: VerdictChange | None) -> Text:
+def _cell(change: StateChange | None) -> Text:
     if change is None:
         return Text()
     if change.after is None:

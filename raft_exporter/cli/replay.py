@@ -40,7 +40,7 @@ class Settings(Struct, frozen=True):
 AS_RECORDED: Final = Settings()
 
 
-class VerdictChange(Struct, frozen=True):
+class StateChange(Struct, frozen=True):
     """The new state of a member at the time ``at`` of the replay (as a Unix time: ``wall``).
 
     ``before`` is None if the member joined or was restored as offline, ``after`` is None if it left.
@@ -69,7 +69,7 @@ class Replay:
         self.policies: list[Thresholds] = []
         """The distinct thresholds with which the recordings began."""
         self._offset = 0.0
-        self.changes: list[VerdictChange] = []
+        self.changes: list[StateChange] = []
         self.members: dict[str, MemberView] = {}
         """Each member that has occurred, with its latest name, by id."""
         self.began = self.ended = 0.0
@@ -140,15 +140,13 @@ class Replay:
             if member.detected.restored and peer not in self._restored:
                 self._restored.add(peer)
                 age = member.contact_age(at)
-                self.changes.append(VerdictChange(at + self._offset, wall, peer, None, member.detected, age))
+                self.changes.append(StateChange(at + self._offset, wall, peer, None, member.detected, age))
         for each in state.detect(at):
             if each.before is None and each.after is not None and each.after.restored:
                 continue  # the loop above has added the change of a restored member
             changed = state.members.get(each.peer)
             age = None if changed is None else changed.contact_age(at)
-            self.changes.append(
-                VerdictChange(at + self._offset, wall, each.peer, each.before, each.after, age)
-            )
+            self.changes.append(StateChange(at + self._offset, wall, each.peer, each.before, each.after, age))
 
 
 def replay(records: Iterable[Record], settings: Settings = AS_RECORDED) -> Replay:
@@ -201,8 +199,8 @@ class Changes(Struct, frozen=True):
 
     wall: float
     peer: str
-    recorded: VerdictChange | None
-    other: VerdictChange | None
+    recorded: StateChange | None
+    other: StateChange | None
 
 
 def side_by_side(recorded: Replay, other: Replay) -> Iterator[Changes]:

@@ -8,7 +8,7 @@ from typing import TypeAlias
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import State
 from raft_exporter.views.cluster_view import ClusterView
-from raft_exporter.views.wording import leader_text, margin
+from raft_exporter.views.wording import leader_text, voters_and_tolerance
 
 Views: TypeAlias = Mapping[str, ClusterView | None]
 """The cluster state that each sidecar reports, by node; None if the sidecar does not answer."""
@@ -27,7 +27,7 @@ def facts(view: ClusterView | None) -> list[str]:
         f"{member.id} {member.state}" + ("" if member.state is State.ONLINE else f" ({member.reason})")
         for member in view.members
     ]
-    _, tolerance = margin(view.quorum)
+    _, tolerance = voters_and_tolerance(view.quorum)
     return [f"{view.node.role}, {leader_text(view)}", *(members or ["no members known"]), tolerance]
 
 

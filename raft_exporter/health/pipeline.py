@@ -247,8 +247,8 @@ class HealthChecks:
         sidecar then finds the lost quorum a second time, although no write has worked in between.
         """
         began = self.exported.resolutions.outage_start
-        ends_start_wait = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
-        return began if ends_start_wait and began is not None else problem.since
+        is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
+        return began if is_outage and began is not None else problem.since
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""

@@ -31,7 +31,7 @@ def leader_text(view: ClusterView) -> str:
     return "no leader" if exists is False else "leader unknown"
 
 
-def margin(quorum: QuorumView) -> tuple[str, str]:
+def voters_and_tolerance(quorum: QuorumView) -> tuple[str, str]:
     """Return two texts: how many voters are online, and the failure tolerance."""
     if quorum.voters is None:
         return "no members known", "failure tolerance unknown"

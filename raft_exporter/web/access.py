@@ -48,7 +48,7 @@ HTTP_REASONS: Final = (
 REPORT: Final = "/api/v1/report"
 
 _MAX_TOKEN: Final = 4096
-_SIGNED_REQUEST: Final = web.RequestKey("question", VerifiedRequest)
+_SIGNED_REQUEST: Final = web.RequestKey("signed_request", VerifiedRequest)
 """The key under which a request keeps its verified signature, so that the response can be signed too."""
 
 

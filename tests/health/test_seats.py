@@ -7,7 +7,7 @@ from raft_exporter.cluster.evidence import Configuration, Server, Sign, Suffrage
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.views.wording import margin
+from raft_exporter.views.wording import voters_and_tolerance
 from tests.cluster.story import Story, leading, probe, refused
 from tests.health.sidecars import Sidecars
 
@@ -77,7 +77,7 @@ def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_th
         sidecars.stories[node.id] = Story(*four, node=node, now=sidecars.now)
     verdict = sidecars.run(5)["n4"].verdict()
     assert (verdict.status, verdict.unknown[:30]) == ("unknown", "n5 was removed after a failure")
-    assert margin(sidecars.view("n4").quorum)[0] == "4 of 4 voters online, 5 expected, quorum 3"
+    assert voters_and_tolerance(sidecars.view("n4").quorum)[0] == "4 of 4 voters online, 5 expected, quorum 3"
     assert not sidecars["n4"].health.findings.pending
     sidecars.stories["n1"] = Story(*four, now=sidecars.run(12).now)
     (problem,) = sidecars.run(65)["n4"].verdict().problems

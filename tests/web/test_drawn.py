@@ -19,7 +19,7 @@ from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.recent_writes import RecentWrites
 from raft_exporter.views.times import duration
-from raft_exporter.views.wording import margin
+from raft_exporter.views.wording import voters_and_tolerance
 from raft_exporter.web import stream
 from raft_exporter.web.runbook import runbook_routes
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
@@ -562,7 +562,10 @@ def test_the_page_has_the_same_words_as_the_terminal(show):
     for states in itertools.combinations_with_replacement((State.ONLINE, State.OFFLINE, State.UNKNOWN), 5):
         quorum = quorum_view(list(states), 7)
         voters, tolerance = (words(name, msgspec.to_builtins(quorum)) for name in ("voters", "tolerance"))
-        assert (voters, tolerance if quorum.lost else f"failure tolerance {tolerance}") == margin(quorum)
+        assert (
+            voters,
+            tolerance if quorum.lost else f"failure tolerance {tolerance}",
+        ) == voters_and_tolerance(quorum)
     assert [words("list", list("abc"[:count])) for count in range(4)] == ["", "a", "a and b", "a, b and c"]
 
 

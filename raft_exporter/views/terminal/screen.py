@@ -28,7 +28,7 @@ from raft_exporter.views.terminal.members import (
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.problems import EffectLine, problems
 from raft_exporter.views.times import duration, short_time
-from raft_exporter.views.wording import index, leader_text, margin
+from raft_exporter.views.wording import index, leader_text, voters_and_tolerance
 from raft_exporter.views.wording import names as names_of
 
 ENTRIES: Final = 10
@@ -193,7 +193,7 @@ def _head(view: ClusterView) -> Text:
     node = view.node
     # Write "role unknown", because a bare "unknown" could be mistaken for the node's state.
     role = "role unknown" if node.role is Role.UNKNOWN else node.role
-    online, tolerance = margin(view.quorum)
+    online, tolerance = voters_and_tolerance(view.quorum)
     head = Text.assemble(
         (names_of(view).get(node.id or "", node.id or "unknown node"), "bold"),
         f": {role}, term {index(node.term)}, ",

@@ -233,12 +233,12 @@ def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("ends_start_wait", [True, False], ids=["outage", "earlier absence"])
-def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(ends_start_wait):
+@pytest.mark.parametrize("is_outage", [True, False], ids=["outage", "earlier absence"])
+def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_without_one(is_outage):
     sidecars = Sidecars()
-    sidecars.not_following, sidecars.leader = {"n3"}, "" if ends_start_wait else "n1"
+    sidecars.not_following, sidecars.leader = {"n3"}, "" if is_outage else "n1"
     sidecars.run(60).leader = "n1"
-    if not ends_start_wait:
+    if not is_outage:
         sidecars.not_following = set()
         sidecars.run(30).not_following = {"n3"}
     assert ("quorum_at_risk", "") not in sidecars.run(35)["n3"].health.findings.firing
