@@ -340,7 +340,7 @@ PEER_INFO: Final = Metric(
     "1 for each member, including this node. name is its short name. It can be empty if that is the id. "
     "suffrage is "
     "voter, nonvoter, staging or removed. A removed member was offline when the cluster removed it. It is "
-    "shown until it returns or is replaced, for one hour at most.",
+    "shown until it returns or is replaced.",
     ("peer", "name", "address", "suffrage"),
 )
 PEER_NAME: Final = Metric(
