@@ -1,7 +1,7 @@
 """Writes and reads a bundle: a tar file with everything that the sidecars of a cluster know.
 
-``bundle`` writes it for a support ticket or a post-mortem. ``report`` and ``rehearse`` read it. It has one
-folder for each sidecar.
+The command ``bundle`` writes the file for a support ticket or a post-mortem. ``report`` and ``rehearse`` read
+it. The file has one folder for each sidecar.
 """
 
 from __future__ import annotations

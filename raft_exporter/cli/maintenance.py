@@ -189,7 +189,7 @@ def _queue(
     peer = client.restart_advice(member).id
     previous = _override_of(client, peer)
     if previous is not None and previous.expires_in_seconds >= seconds:
-        # The existing override also mutes the alerts and reserves the restart, so it is enough.
+        # The existing override mutes the alerts and reserves the restart, as a new one would. So keep it.
         return _Turn(client, peer, previous, is_own=False)
     _interrupt_on_signals()
     began, own = time.monotonic(), None

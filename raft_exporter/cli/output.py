@@ -23,7 +23,7 @@ _F = TypeVar("_F", bound=Callable[..., Any])
 def json_option(variable: str, description: str = "Print one JSON object.") -> Callable[[_F], _F]:
     """Return the option ``--json``, which the environment variable ``variable`` can also set.
 
-    Its parameter is named ``as_json``, so click also accepts the variable that ends in ``_AS_JSON``.
+    The option's parameter is named ``as_json``, so click also accepts the variable that ends in ``_AS_JSON``.
     """
     return click.option("--json", "as_json", envvar=variable, is_flag=True, help=description)
 

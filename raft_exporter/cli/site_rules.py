@@ -50,8 +50,8 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
             if site.without_inhibition:
                 add_exceptions(rule)
             rule["expr"] = _expression(rule["expr"], site)
-            # Call ``leave_out_parts`` only after ``_expression``. It adds the label ``raft_part_of``, which
-            # ``_expression`` would mistake for a metric.
+            # Call ``leave_out_parts`` only after ``_expression``. ``leave_out_parts`` adds the label
+            # ``raft_part_of``, which ``_expression`` would mistake for a metric.
             if site.without_inhibition:
                 leave_out_parts(rule)
             if "alert" in rule:
@@ -103,12 +103,15 @@ def _adapt_to_site(rule: dict[str, Any], site: Site) -> None:
 def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
     """Give the alerts of a rule the label ``name`` with ``value``, unless the target already has that label.
 
-    The label is one that distinguishes alerts, such as ``cluster``. A target without the label, and a target
-    whose label has exactly ``value``, would then get alerts with the same labels. To keep the two apart, the
-    alert of the second target gets the extra label ``raft_target_NAME``.
+    The label is one that distinguishes alerts, such as ``cluster``. Suppose that target A lacks the label,
+    and target B has it with exactly ``value``. The alerts of A and B would then have the same labels. To keep
+    them apart, B's alerts get the extra label ``raft_target_NAME``.
 
-    Some rules read ``ALERTS``, and match it with the series of the targets. Their expressions remove the
-    default value from ``ALERTS`` again, unless the extra label shows that the value came from the target.
+    Some rules match ``ALERTS`` with the series of the targets. A's alerts have the default value but A's
+    series do not, so the two would not match. The expressions of these rules therefore remove the value from
+    ``ALERTS`` again.
+
+    An alert with the extra label keeps the value, because the series of its target (B) have that value too.
     """
     mark, text = f"raft_target_{name}", _quoted(value)
     rule["labels"][name] = f"{{{{or $labels.{name} {text}}}}}"

@@ -23,7 +23,7 @@ _INTERVAL: Final = 0.5
 _DISCOVERY: Final = 10.0
 """Seconds to wait for Prometheus to list its Alertmanagers.
 
-It finds them about five seconds after a start or a reload.
+Prometheus finds them about five seconds after a start or a reload.
 """
 _RESEND_DELAY: Final = 60.0
 """Seconds after which Prometheus repeats an alert, by default."""

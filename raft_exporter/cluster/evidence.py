@@ -184,7 +184,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
 
 
 class StatusLost(Struct, frozen=True, tag=True):
-    """The source of the node's status has disconnected, or has stopped answering.
+    """The data source of the node's status has disconnected, or has stopped answering.
 
     - ``sealed``: the node runs, but waits to be unsealed.
     - ``refused``: the port of the node's API is closed.
@@ -222,7 +222,10 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     autopilot: tuple[tuple[str, bool], ...] = ()
     """Pairs of a server id, and whether this server's autopilot regards that server as healthy."""
     unreached: tuple[str, ...] = ()
-    """The ids of the servers from which the autopilot gets no statistics. It can still call them healthy."""
+    """The ids of the servers from which the autopilot gets no statistics.
+
+    The autopilot can still report these servers as healthy.
+    """
     name: str = ""
     moved: tuple[tuple[str, str], ...] = ()
     """The id and the new address of each server that runs at a different address from the one in Raft."""
@@ -326,8 +329,8 @@ class TelemetryHeard(Struct, frozen=True, tag=True):
 
     The telemetry reports heartbeats too. So if it has reported none up to this moment, there were none.
 
-    The observer's proof of the main loop travels in the field ``main_loop``. It is not a record of its own,
-    because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
+    The observer's proof of the main loop travels in the field ``main_loop``. That proof is not a record of
+    its own, because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
     """
 
     age: float = 0.0

@@ -35,7 +35,7 @@ class MemberEvidence(Struct):
     heartbeat_at: float = NEVER
     """The last heartbeat: the member answered this node as a follower, or contacted it as the leader."""
     heartbeats_expected: bool = True
-    """The source of the heartbeats is up, so missing heartbeats count against the member."""
+    """The data source of the heartbeats is up, so missing heartbeats count against the member."""
     status_at: float = NEVER
     """When the member last sent its status. Only the node beside this sidecar sends one."""
     process_at: float = NEVER
@@ -121,7 +121,7 @@ class MemberEvidence(Struct):
     reported_stalled: bool = False
     """The check ``peer_stalled`` fires for the member at another sidecar."""
     unwatched_at: float = NEVER
-    """When the member was last stalled while no sidecar could tell whether its process runs.
+    """When the member was last ``stalled`` while no sidecar could tell whether its process runs.
 
     A process whose main loop hangs answers no Raft probe. So only two sidecars still have contact with it:
     its own, which gets its status, and the leader's, which sees it answer heartbeats.
@@ -178,8 +178,8 @@ class Contact(Enum):
 class Facts:
     """The facts about one member at the time ``now``. ``previous`` is its last detected state.
 
-    A source that has gone silent proves nothing about the member. So a missing answer counts only if a probe
-    was sent, or a heartbeat was due.
+    A data source that has gone silent proves nothing about the member. So a missing answer counts only if a
+    probe was sent, or a heartbeat was due.
     """
 
     def __init__(
@@ -238,9 +238,11 @@ class Facts:
     def is_gone(self) -> bool:
         """Whether the process of a member without a port has ended.
 
-        The member's own sidecar has lost the connection to the process, and no sidecar has contact with it. A
-        service can also stop only its observer. So if contacts continue for ``alone_after`` after the
-        disconnect, the disconnect does not count.
+        That is so if the member's own sidecar has lost the connection to the process, and no sidecar has
+        contact with the member.
+
+        A service can also stop only its observer, and keep running. So if contacts continue for
+        ``alone_after`` after the disconnect, the disconnect does not count.
         """
         e, t = self.evidence, self._limits
         if not e.portless or self.is_heard:
@@ -287,7 +289,8 @@ class Facts:
         """Whether the member was offline, and has to answer for ``rise_span`` before it is online again.
 
         The member is exempt if its port has already been rejecting the probes for ``rise_span``, because its
-        process has then run for that long. This happens with TLS, if the server starts before its sidecar.
+        process has then run for that long. Such rejections happen with TLS, if the server starts before its
+        sidecar.
         """
         before = self.previous
         was_opaque = (before.state, before.reason) == (State.UNKNOWN, Reason.BAD_ANSWER)
@@ -297,9 +300,9 @@ class Facts:
     def hangs(self) -> bool:
         """Whether the member's host receives a probe, but no sidecar gets an answer from its Raft port.
 
-        If other sidecars get answers, this sidecar's connection is only waiting for a lost packet. A stalled
-        member keeps hanging until a probe is answered, because a new connection may not have delivered its
-        probe yet.
+        If other sidecars get answers, this sidecar's connection is only waiting for a lost packet. A member
+        in the state ``stalled`` keeps hanging until a probe is answered, because a new connection may not
+        have delivered its probe yet.
 
         A member without a port hangs if its process stays connected to its own sidecar, but no sidecar has
         contact with it.
@@ -321,9 +324,9 @@ class Facts:
     def main_loop_hangs(self) -> bool:
         """Whether the member's main loop hangs, according to the Raft probes or to the member's telemetry.
 
-        A hang that was once detected lasts until the main loop works again, even if the source of the
-        evidence fails. For example, the API of a server with a hung disk stops answering after a few minutes,
-        while its Raft port still accepts connections.
+        A hang that was once detected lasts until the main loop works again, even if the data source that
+        showed the hang fails. For example, the API of a server with a hung disk stops answering after a few
+        minutes, while its Raft port still accepts connections.
         """
         e = self.evidence
         answered_at = max(e.main_loop_at, e.reported_main_loop_at)
@@ -352,8 +355,8 @@ class Facts:
 
         A hung main loop and a frozen process both leave the Raft probes unanswered. Only two sidecars have
         other signs of the process: the member's own gets its status, and the leader's sees it answer
-        heartbeats. If neither reports, the member looks frozen, and would become offline. This fact keeps it
-        stalled.
+        heartbeats. If neither reports, the member looks frozen, and would become offline. This fact keeps the
+        member in the state ``stalled``.
         """
         e = self.evidence
         if self.previous.state is not State.STALLED or self._now - e.unwatched_at >= self._limits.gone_after:
@@ -373,7 +376,8 @@ class Facts:
     def is_silent_for_all(self) -> bool:
         """Whether this sidecar's probes get no answer, and no sidecar has had contact for long enough.
 
-        That takes ``gone_after`` if enough other sidecars confirm the failure, and otherwise ``alone_after``.
+        The time without contact must be ``gone_after`` if enough other sidecars confirm the failure, and
+        otherwise ``alone_after``.
         """
         e, t = self.evidence, self._limits
         asked = bool(e.unanswered) or self.has_other_process

@@ -24,7 +24,7 @@ class Histogram:
         self.total += seconds
 
     def merge(self, buckets: Sequence[int], total: float) -> None:
-        """Add a histogram with the same bounds. It has one more bucket than there are bounds."""
+        """Add a histogram with the same bounds. ``buckets`` has one more entry than there are bounds."""
         for i, count in enumerate(buckets):
             self.buckets[i] += count
         self.total += total

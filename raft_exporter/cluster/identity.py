@@ -118,7 +118,8 @@ class Identities:
 
         - A probe of another member's loopback address becomes a local error, unless the answer is from Raft.
         - An answer from a proxy in front of this node's dead process becomes a refusal.
-        - An answer from a different node at the member's address becomes a bad answer, with that node's id.
+        - An answer from a different node at the member's address gets the outcome ``BAD_ANSWER``, with that
+          node's id.
         """
         peer, outcome, other_id = result.peer, result.outcome, ""
         has_own_id = result.term is not None
@@ -141,9 +142,11 @@ class Identities:
     def _is_split_by_recovery(self, peer: str, report: Report, *, node_up: bool) -> bool:
         """Return whether a recovery has split this node and ``peer`` into two clusters, each with a leader.
 
-        Either this node's cluster was recovered without ``peer``, or that of ``peer`` was recovered without
-        this node's leader. A recovered server keeps its id and its cluster id. If either differs, the server
-        has lost its data instead.
+        That is so in two cases: this node's cluster was recovered without ``peer``, or ``peer``'s cluster was
+        recovered without this node's leader.
+
+        A recovered server keeps its id and its cluster id. If either differs, the server has lost its data
+        instead.
         """
         if report.reporter != peer or self._has_other_cluster_id(report):
             return False

@@ -112,9 +112,10 @@ def _exists(state: ClusterState, now: float) -> bool | None:
 def _missing_since(state: ClusterState) -> float:
     """Return since when the node has had no leader. Call this only if it has none.
 
-    That is the time of its last contact with a leader. But if the source of those contacts has stopped, the
-    last known contact can be far too old. A follower notices a missing leader within two HeartbeatTimeouts.
-    So the result is never earlier than two HeartbeatTimeouts before the node reported the loss.
+    The result is the time of the node's last contact with a leader. But if the data source of those contacts
+    has stopped, the last known contact can be far too old. A follower notices a missing leader within two
+    HeartbeatTimeouts. So the result is never earlier than two HeartbeatTimeouts before the node reported the
+    loss.
     """
     noticed_at = state.node.leader_since - 2 * state.thresholds.heartbeat_timeout
     since = max(state.node.leader_contact_at, noticed_at)

@@ -427,7 +427,8 @@ class Member:
         """Record the last log index and the term that the member itself reported at the time ``at``."""
         if term is not None and at >= self.log_at:
             self.term, self.term_at = term, at
-        # Some nodes report only their commit index. That must not replace a higher index from a recent probe.
+        # Some nodes report only their commit index. A commit index must not replace a higher index from a
+        # recent probe.
         if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
             self.add_log(last_log_index, at)
         self.own_log_at = max(self.own_log_at, at)
@@ -469,8 +470,9 @@ class Member:
         if result.outcome in {Outcome.OK, Outcome.BAD_ANSWER}:
             self.note_port_answered()
         elif _is_ignored(result) and not self.port_answered:
-            # The port is open and has never answered, so it may only be waiting for a different protocol.
-            # That counts as a bad answer, because a timeout would make the member look hung.
+            # This probe has timed out at an open port that has never answered. The probe's protocol is only a
+            # guess, so the port may just be waiting for a different one. Record the outcome ``BAD_ANSWER``
+            # instead of ``TIMEOUT``, which would make the member look hung.
             result = replace(result, outcome=Outcome.BAD_ANSWER)
         if self._probe_failed:
             self._add_failure(result, at, thresholds)
@@ -495,8 +497,8 @@ class Member:
         the member's present maintenance, or None.
         """
         evidence = self.evidence
-        # After a gap in the contacts that other sidecars report, a recovering member has to answer for the
-        # whole rise_span again.
+        # After a gap in the contacts that other sidecars report, a member in the state ``recovering`` has to
+        # answer for the whole rise_span again before it is online.
         heard_after = reports.reported_at - evidence.reported_at
         answered_after = reports.reported_main_loop_at - evidence.reported_main_loop_at
         if evidence.portless:
@@ -534,7 +536,8 @@ class Member:
         if self.detected.state is before.state:
             return None
         self.is_replaced &= self.detected.state is not State.ONLINE
-        # A recovering member that goes offline again is still in the same failure, which is counted once.
+        # A member that goes from the state ``recovering`` back to ``offline`` is still in the same failure,
+        # which is counted once.
         if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):
             self.transitions[self.detected.state] += 1
         if self.detected.down and not before.down:
@@ -670,8 +673,8 @@ class Member:
     def ignores_probe(self, thresholds: Thresholds) -> bool:
         """Return whether the member's port ignores the open probe, although its main loop works.
 
-        The host has received the probe, and other evidence shows that the main loop worked at least
-        ``suspect_after`` later. So the port probably speaks a different protocol.
+        That is so if the host has received the probe, and other evidence shows that the main loop worked at
+        least ``suspect_after`` later. The port then probably speaks a different protocol.
         """
         evidence = self.evidence
         worked_after = self.main_loop_heard_at - evidence.asked_at >= thresholds.suspect_after
@@ -723,7 +726,7 @@ class Member:
 
     @property
     def _is_own_fault(self) -> bool:
-        """Whether the member is this node, has no port, and is suspect, stalled or offline.
+        """Whether the member is this node, has no port, and is ``suspect``, ``stalled`` or ``offline``.
 
         Only this sidecar can then see whether the process has ended or is frozen, so it reports that.
         """
@@ -732,7 +735,7 @@ class Member:
         return is_own and self.detected.state in {State.SUSPECT, State.STALLED, State.OFFLINE}
 
     def _expects(self, heartbeats: HeartbeatSource) -> bool:
-        """Return whether the member has had heartbeats with this node, and their source would report more."""
+        """Return whether the member has had heartbeats with this node, and further ones would be reported."""
         return heartbeats.up and self.evidence.heartbeat_at > NEVER
 
     def _awaited_since(self, heartbeats: HeartbeatSource) -> float:

@@ -202,8 +202,8 @@ class Node:
     def leader_before(self, at: float) -> str:
         """Return the id of the member that led at the time ``at``, as far as the last two leaders show.
 
-        That is the previous leader if the present one took over after ``at``, and otherwise the last known
-        one.
+        The result is the previous leader if the present one took over after ``at``, and otherwise the last
+        known one.
         """
         return self._former_leader_id if self.leader_id and self.leader_since > at else self._last_leader_id
 

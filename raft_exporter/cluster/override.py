@@ -71,8 +71,8 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
         """Return the override as it goes into the report at the Unix time ``wall``.
 
         An override that has ended is sent as a tombstone, so that a sidecar with a slower clock does not
-        start it. At the receiver, that tombstone replaces older overrides of the member. It does not end this
-        same override if the receiver still has it as active.
+        start it. At the receiver, that tombstone replaces older overrides of the member. The tombstone does
+        not end this same override if the receiver still has it as active.
         """
         return self.shared if self.is_active(wall) else replace(self.shared, state="", expires_at=self.set_at)
 

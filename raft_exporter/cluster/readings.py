@@ -1,7 +1,7 @@
 """The figures about a member that the views show, such as its term and its log index.
 
-The cluster state keeps a figure after its source has stopped. The failure detector knows how old each figure
-is, but a person who reads a dashboard does not. So these functions return None for an outdated figure.
+The cluster state keeps a figure after its data source has stopped. The failure detector knows how old each
+figure is, but a person who reads a dashboard does not. So these functions return None for an outdated figure.
 
 For most figures, "outdated" means much older than the last contact with the member. So a dead member keeps
 its last figures, whereas a running member loses those whose source has stopped.
@@ -58,7 +58,8 @@ def main_loop_silence(member: Member, now: float) -> float | None:
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:
     """Return the seconds since the last heartbeat between this node and a member.
 
-    Return None if there was none, or if the source of the heartbeats has stopped while the member still runs.
+    Return None if there was none, or if the data source of the heartbeats has stopped while the member still
+    runs.
     """
     at = member.evidence.heartbeat_at
     is_current = state.heartbeat_source(now).up or member.heard_at - at < _election_time(state)

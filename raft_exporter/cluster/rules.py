@@ -214,7 +214,7 @@ def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected,
     """Return the state of one member at the time ``now``. ``previous`` is its last detected state."""
     facts = Facts(evidence, thresholds, previous, now)
     # A member that was restored as offline may have returned long ago, while this sidecar was stopped. So a
-    # contact makes it online without the state recovering in between.
+    # contact makes it online without the state ``recovering`` in between.
     if previous.restored and facts.is_heard:
         previous = Detected.unknown(now)
         facts = Facts(evidence, thresholds, previous, now)

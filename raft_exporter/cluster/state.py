@@ -92,7 +92,8 @@ class ClusterState:
         self._departed: set[str] = set()
         """The other voters that have left according to reports (``departures.py``).
 
-        They count as removed until this node has a leader again. Its own configuration is then current.
+        They count as removed until this node has a leader again. This node's own configuration is then
+        current.
         """
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
@@ -119,8 +120,8 @@ class ClusterState:
         self._reachable_since: float | None = None
         """Since when an isolated node reaches a majority again. None while it reaches none.
 
-        It is set to :data:`NEVER` when the voters or the node's id change. The isolation then ends without
-        the usual wait, if the node reaches a majority.
+        This time is set to :data:`NEVER` when the voters or the node's id change. The isolation then ends
+        without the usual wait, if the node reaches a majority.
         """
         self._takers: dict[type[Evidence], Callable[[Any, float], None]] = {
             ProbeResult: self._take_probe,
@@ -491,7 +492,7 @@ class ClusterState:
         return self.node_up(now) and self.node.has_leader
 
     def _lacks_leader(self, now: float) -> bool:
-        """Return whether the node has no leader, although its source would name one."""
+        """Return whether the node has no leader, although its data source would name one."""
         status = self.node.status
         return status is not None and status.leader_id is not None and not self._has_leader(now)
 
@@ -502,7 +503,7 @@ class ClusterState:
         return ReportedLog(status.log_index, max(now - self.node.status_at, 0.0), status.term)
 
     def heartbeat_source(self, now: float) -> HeartbeatSource:
-        """Return whether the source of the node's heartbeats is up.
+        """Return whether the data source that reports the node's heartbeats is up.
 
         If that source is down, all heartbeats stop at once, which proves nothing about the members.
         """
@@ -757,8 +758,8 @@ class ClusterState:
 
     def _add_leader_contact(self, at: float, *, forgeable: bool) -> None:
         leader = self.members.get(self.node.leader_id)
-        # A contact from before this leader was known does not count. It can be from an election, because Raft
-        # records a granted vote as a contact too.
+        # A contact from before this leader was known does not count. Such a contact can be from an election,
+        # because Raft records a granted vote as a contact too.
         if leader is not None and at >= self.node.leader_since:
             if at > leader.evidence.heartbeat_at:
                 leader.add_heartbeat(at, self.thresholds, forgeable=forgeable)
@@ -877,10 +878,12 @@ class ClusterState:
         left: set[str] = set()
         if self.configuration is not None:
             if self.configuration.needs_leader:
-                # This source reports a removal late, so a server that left on purpose can look as if it had
-                # failed first. A leader that removes itself stops before the next leader can report that.
+                # The data source of this configuration reports a removal late, so a server that left on
+                # purpose can look as if it had failed first. A leader that removes itself stops before the
+                # next leader can report that.
                 left = {self.node.leader_before(now - self.thresholds.suspect_after)}
-                # A follower stops at once when it is removed, and a busy leader reports that seconds later.
+                # A follower stops at once when it is removed, and a busy leader reports the removal seconds
+                # later. So a member that failed less than ``join_grace`` ago may have left on purpose too.
                 limit = self.thresholds.join_grace
                 left |= {peer for peer, member in self.members.items() if member.failed_for(now) < limit}
             servers = self.configuration.servers

@@ -126,7 +126,8 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     leader_stalled_after: float
     """Seconds for which a leader must be stalled before an alert, so that its followers can replace it.
 
-    This is ``no_leader_after`` minus ``suspect_after``, the time that it takes to detect the stall.
+    The value is ``no_leader_after`` minus ``suspect_after``, which is the time that it takes to detect the
+    stall.
     """
     heartbeat_timeout: float
     unit: float
@@ -141,7 +142,8 @@ class Thresholds(Struct, frozen=True, kw_only=True):
         t = min(max(h, _MIN_UNIT), _MAX_UNIT)
         seconds = {name: multiple * t for name, multiple in msgspec.structs.asdict(policy).items()}
         host_fresh = max(seconds["suspect_after"], _MIN_HOST_FRESH)
-        # An isolated node must detect its isolation before it reports other members as offline.
+        # An isolated node must detect its isolation before it reports other members as offline. So
+        # ``gone_after`` is at least T longer than ``host_fresh``.
         seconds["gone_after"] = max(seconds["gone_after"], host_fresh + t)
         seconds["alone_after"] = max(seconds["alone_after"], seconds["gone_after"])
         return cls(

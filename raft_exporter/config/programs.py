@@ -18,8 +18,8 @@ _S = TypeVar("_S", bound=Struct)
 class Program(Struct, frozen=True):
     """The description of a program that embeds hashicorp/raft, with its defaults for the section ``node``.
 
-    ``telemetry`` is the advice on how to add the program's telemetry as a source. It is empty if the program
-    has no such telemetry.
+    ``telemetry`` is the advice on how to add the program's telemetry as a data source. The advice is empty if
+    the program has no such telemetry.
     """
 
     name: Name

@@ -251,7 +251,8 @@ def _words(error: OSError) -> str:
 @contextmanager
 def _as_file(content: bytes) -> Iterator[str]:
     """Write ``content`` to a file in memory, because OpenSSL can only load files. Yield its path."""
-    # The Python in the release packages lacks os.memfd_create, because it is built for an older glibc.
+    # Call the C library directly. The Python in the release packages lacks os.memfd_create, because it is
+    # built for an older glibc.
     descriptor = ctypes.CDLL(None, use_errno=True).memfd_create(b"tls", _MFD_CLOEXEC)
     if descriptor < 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))

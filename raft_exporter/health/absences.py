@@ -1,8 +1,9 @@
 """Tracks how long each stopped member has been away, and whether its problems must notify yet.
 
-Over the network, a planned stop looks like a crash. So each member that stops gets the same time to return,
-``cluster.restart_time``, and its problems send no notification during that time. If the server is back in
-time, the operator has nothing to do, whether the stop was planned or a crash.
+Over the network, a planned stop looks like a crash. So each member that stops gets the same grace period in
+which to return, and its problems send no notification during that period. This "restart time" is the setting
+``cluster.restart_time``. If the server is back in time, the operator has nothing to do, whether the stop was
+planned or a crash.
 
 For example, with a restart time of 120 s, n3 is rebooted and is back after 90 s. ``quorum_at_risk`` fires and
 is shown, but does not page. After an outage that has surely paged, the time starts again for the members that
@@ -39,8 +40,8 @@ FIRST_REPORTS: Final = 10.0
 _STOPPING: Final = 10.0
 """Seconds for which a missing voter may only be shutting down, although it looks hung.
 
-A hung server gets no restart time. So a problem about missing voters waits this long, to see whether the
-process ends. That does not delay the page for a real hang, which comes later anyway.
+A hung server does not get the grace period for a restart. So a problem about missing voters waits this long,
+to see whether the process ends. This wait does not delay the page for a real hang, which comes later anyway.
 """
 _IN_TRANSIT: Final = 2.0
 """Seconds by which a reported start of an absence must be earlier than the known start to replace it.
@@ -69,7 +70,7 @@ class Absences:
     def __init__(self) -> None:
         self._clocks: dict[str, _Clock] = {}
         self._seen_back: set[str] = set()
-        """The members that this sidecar has seen working. It can tell the time of a stop only for these."""
+        """The members that this sidecar has seen working. Only for these does it know when they stopped."""
         self._notify_at: dict[str, float] = {}
         """When each absent member's time to restart ends, and its problems notify.
 
@@ -84,7 +85,10 @@ class Absences:
         self._vacant: set[str] = set()
         """The voters that have left the cluster, and have no replacement yet."""
         self._unnamed_until = NEVER
-        """When this node's restart time ends, while its id is unknown because it is sealed or starting."""
+        """When this node's grace period for a restart ends, while the node's id is unknown.
+
+        The id is unknown while the node is sealed or starting.
+        """
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
         """The firing problems whose wait is over, or that never had one, each with its members.
 
@@ -135,14 +139,17 @@ class Absences:
         self._note_notifying([each for each in firing.values() if not self.wait_of(each, now)], now)
 
     def waiting(self, now: float) -> dict[str, float]:
-        """Return the members that are within their restart time, each with the seconds that are left."""
+        """Return the members whose grace period for a restart still runs, each with the seconds left."""
         return {peer: at - now for peer, at in self._notify_at.items() if at > now}
 
     def wait_of(self, problem: Problem, now: float) -> float:
         """Return the seconds for which a problem still waits for a restart before it notifies.
 
-        A problem waits while all its members are within their restart time. ``quorum_at_risk`` also waits if
-        the return of only those members that are still in time would restore the failure tolerance.
+        A problem waits while all its members are within their restart time, the grace period in which a
+        stopped server may return without a notification.
+
+        ``quorum_at_risk`` also waits if the return of only those members that are still in time would restore
+        the failure tolerance.
 
         For example, n1 of five voters is dead, and n2 is rebooted. The page waits for n2, although the
         restart time of n1 is long over.
@@ -151,7 +158,7 @@ class Absences:
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
         # A problem about the voters can already be firing for one voter when a second one begins to shut
-        # down. The second voter's restart time has not begun yet, so the problem waits for its
+        # down. The second voter's grace period has not begun yet, so the problem waits for its
         # ``_stopping_until`` instead.
         until = self._stopping_until | self._notify_at if check.meaning.about_voters else self._notify_at
         ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
@@ -167,9 +174,9 @@ class Absences:
         )
 
     def _update_waits(self, inputs: CheckInput) -> None:
-        """Compute when each member's restart time ends.
+        """Compute when each member's grace period for a restart ends.
 
-        While an outage pages, the restart time starts again for each member that still had time left when the
+        While an outage pages, the grace period starts again for each member that still had time left when the
         outage began.
         """
         for peer, clock in self._clocks.items() if self._outage.paged_at == inputs.now else ():
@@ -179,12 +186,12 @@ class Absences:
         self._notify_at = {peer: _notify_at(inputs, peer, clock) for peer, clock in self._clocks.items()}
         if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
             # The outage is only suspected, so this sidecar may just be cut off. No other sidecar can then end
-            # the wait of this node's problems. So this node keeps its earlier deadline, and gets no new
-            # restart time.
+            # the wait of this node's problems. So this node keeps its earlier deadline, and gets no new grace
+            # period.
             self._notify_at[own] = before[own]
 
     def _is_in_time(self, inputs: CheckInput, peer: str, began: float | None) -> bool:
-        """Return whether a member still had restart time left when the last outage began.
+        """Return whether a member's grace period for a restart was still running when the last outage began.
 
         ``began`` is the start of its absence, or None if that is unknown. The member counts as in time unless
         there is evidence that its absence is older.
@@ -200,9 +207,9 @@ class Absences:
         return member is not None and member.detected.since > long_ago
 
     def _update_unnamed(self, inputs: CheckInput) -> None:
-        """Set the end of the restart time for this node, while the node has not reported its id.
+        """Set the end of this node's grace period for a restart, while the node has not reported its id.
 
-        The restart time counts from ``_introduced_at``, or else from the sidecar's start.
+        The grace period counts from ``_introduced_at``, or else from the sidecar's start.
         """
         if self._introduced_at is None and inputs.sidecar.introduction.id:
             self._introduced_at = inputs.now
@@ -231,10 +238,10 @@ class Absences:
     def _enough_until(self, missing: Mapping[str, float]) -> float:
         """Return until when ``quorum_at_risk`` can wait for the absent voters.
 
-        The problem waits as long as the return of the voters that still have restart time would restore the
-        failure tolerance. ``missing`` has the end of each missing voter's wait. The voters are added back one
-        by one, the latest end first, until the cluster could lose a voter again. ``NEVER`` if all of them are
-        not enough.
+        The problem waits as long as the return of the voters that are still within their grace period would
+        restore the failure tolerance. ``missing`` has the end of each missing voter's wait. The voters are
+        added back one by one, the latest end first, until the cluster could lose a voter again. ``NEVER`` if
+        all of them are not enough.
         """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
@@ -260,7 +267,7 @@ class Absences:
             self._clocks[peer] = _Clock(self._beginning(inputs, peer), inputs.now)
 
     def _beginning(self, inputs: CheckInput, peer: str) -> float | None:
-        """Return the time from which the restart time of a newly found absence counts. None if unknown.
+        """Return the time from which the grace period of a newly found absence counts. None if unknown.
 
         Usually, that is when the member stopped. But a sidecar that was isolated, or did not know the
         members, finds an absence only after the outage. The time then counts from the end of that outage.
@@ -321,7 +328,10 @@ def _has_stopped(inputs: CheckInput, peer: str) -> bool:
 
 
 def _may_wait(inputs: CheckInput, peer: str) -> bool:
-    """Return whether a member can get the restart time. A full disk or a crash loop is not a restart."""
+    """Return whether a member gets the grace period in which it may return without a notification.
+
+    A member with a full disk or in a crash loop gets none, because neither is a restart.
+    """
     is_no_restart = peer in inputs.faults.full_disk or inputs.absent.get(peer) is Absence.REPEATED
     return bool(inputs.sidecar.restart_time) and not is_no_restart
 

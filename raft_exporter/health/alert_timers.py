@@ -38,8 +38,8 @@ OUTAGE_HELD: Final = USUAL_SCRAPE + EVALUATION
 """For how long the alert of an outage is still exported after the outage has ended: 20 s.
 
 That is enough for one usual scrape and one evaluation, which give the alert its text for the resolved
-notification. It is no longer, because this page inhibits the other alerts, and their advice is needed as soon
-as writes work.
+notification. The time is not longer than that, because this page inhibits the other alerts, and their advice
+is needed as soon as writes work.
 """
 SHORTEST_OUTAGE_ALERT: Final = SLOWEST_SCRAPE
 """For how long the alert of an outage is exported at least, so that no scrape misses it: 60 s.

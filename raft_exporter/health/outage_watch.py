@@ -1,7 +1,10 @@
 """Records when this sidecar last saw an outage, and whether that outage has paged.
 
-``absences.py`` needs these times: after an outage that has paged, the voters that are still away get a new
-restart time. The input is the problems that have fired.
+A server that stops gets a grace period, ``cluster.restart_time``, in which it can return without a
+notification. After an outage that has paged, ``absences.py`` starts that grace period again for the voters
+that are still away. For that, it needs to know when the outage began, and when it last paged.
+
+The input of this module is the problems that have fired.
 """
 
 from __future__ import annotations
@@ -32,7 +35,7 @@ class OutageWatch:
         """
         self._lasts = False
         self.is_suspected = False
-        """Whether only this sidecar sees an outage at present. It may be cut off."""
+        """Whether only this sidecar sees an outage at present. This sidecar may be cut off."""
         self.is_cold_start = False
         """Whether this sidecar may have started during an outage.
 
@@ -50,8 +53,9 @@ class OutageWatch:
         is_proven = any(problem.pages and problem.blocks_writes for problem in firing)
         self.is_suspected = not is_proven and any(_suggests_outage(inputs, problem) for problem in firing)
         self._has_seen_leader |= bool(inputs.leader.exists or inputs.voter_input.any_leader)
-        # The first leader ends a cold start, which counts as an outage that has paged. That does not apply
-        # while this server is still down: the cluster may then have had a leader all the time.
+        # The first leader ends a cold start, which counts as an outage that has paged. A leader does not
+        # count as the end of a cold start while this server is still down: the cluster may then have had a
+        # leader all the time.
         has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(inputs)
         lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
         if self._lasts:

@@ -1,8 +1,8 @@
 """Owns the sources that read the node beside this sidecar: its HTTP API and its telemetry.
 
 ``sidecar.py`` starts :class:`NodeSources`, which passes the evidence of these sources to the cluster state.
-Its properties tell the health checks and ``doctor`` what the sources know about themselves, such as a missing
-permission.
+The properties of that class tell the health checks and ``doctor`` what the sources know about themselves,
+such as a missing permission.
 """
 
 from __future__ import annotations

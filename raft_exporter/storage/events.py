@@ -29,7 +29,7 @@ _RENAMED: Final = {
 """The released names of some fields in an event's ``evidence``, with their names in ``MemberEvidence``."""
 
 _CONSTANT: Final = {"connected": False, "run_count": 0, "heartbeat_lag": 0.0, "witness_unanswered": False}
-"""Released fields of an event's ``evidence`` that have no source, with a fixed value for each.
+"""Released fields of an event's ``evidence`` for which no data exists, with a fixed value for each.
 
 They can't be null, because released clients refuse that.
 """

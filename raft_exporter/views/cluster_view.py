@@ -384,7 +384,7 @@ def cluster_view(
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
     """Return a member's API record with what the sidecars agree on about it.
 
-    That is its role, whether the cluster can rely on it, and what happens if it fails.
+    The sidecars agree on the member's role, whether the cluster can rely on it, and what happens if it fails.
     """
     voter, role = verdict.voters.get(member.id), member.role
     if not member.own and verdict.leader is not None:

@@ -154,15 +154,19 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
 def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> bool:
     """Return whether the log of this server can help, so that ``doctor`` should show it.
 
-    It can if the server is not online, has no leader, or fails requests. It also can if there is a critical
-    problem, a problem of this member, or a problem of a follower while this node leads.
+    That is so in these cases:
+
+    - The server is not online, has no leader, or fails requests.
+    - There is a critical problem, or a problem of this member.
+    - A follower has a problem while this node leads.
     """
     own = state.own
     if own is None or own.detected.state is not State.ONLINE or leadership(state, now).exists is False:
         return True
     if around.node_error or state.recent_opinion(now).cannot_forward:
         return True
-    # The leader's log says why it can't reach or update a follower.
+    # A follower's problem counts while this node leads, because the leader's log says why it can't reach or
+    # update that follower.
     leads = state.role(now) is Role.LEADER
     return any(
         problem.check.severity is Severity.CRITICAL
@@ -235,8 +239,8 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         yield Check("API", True, "connected")
     elif "node" in around.sources:
         yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
-        # While the API is down, omit the advice about its fields and endpoints. It comes from the API's last
-        # answer, and may be outdated.
+        # While the API is down, omit the advice about its fields and endpoints. That advice comes from the
+        # API's last answer, and may be outdated.
         return
     elif state.inputs.up.get("observer") or (_had_observer(state) and not not_found):
         yield Check("API", None, NOT_USED)
@@ -369,7 +373,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
 
 
 def _different_settings(state: ClusterState, around: DiagnosticsInput, now: float) -> Iterator[Check]:
-    """Yield a note for each sidecar whose restart time or expected voters differ from those here.
+    """Yield a note for each sidecar whose ``cluster.restart_time`` or expected voters differ from ours.
 
     These checks do not fail, because settings differ while a change is rolled out.
     """

@@ -298,8 +298,8 @@ def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
 def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[float, str]]:
     """Yield the timeline's entries about the writes: when they were blocked, and when they worked again.
 
-    A time without evidence does not end an outage. It gets an entry of its own only if it is longer than an
-    ordinary election.
+    A time without evidence does not end an outage. Such a time gets an entry of its own only if it is longer
+    than an ordinary election.
     """
     starts = deque(sorted(start for start, _ in found.blocked))
     for start, end in union([*found.blocked, *found.unknown]):

@@ -58,8 +58,8 @@ def overlapping(spans: Sequence[Span], start: float, end: float) -> Sequence[Spa
 def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = ()) -> Iterator[Period]:
     """Yield a period for each problem in the ``events`` of one sidecar.
 
-    A problem that has not ended lasts until ``until``. Its start and the start of its alert then come from
-    ``checks``, the problems that are active at that time.
+    A problem that has not ended lasts until ``until``. The problem's start and the start of its alert then
+    come from ``checks``, the problems that are active at that time.
     """
     ages: dict[tuple[str | None, str | None], tuple[float, float | None]] = {
         (check.check, check.peer): (check.since_seconds, check.alerted_seconds) for check in checks

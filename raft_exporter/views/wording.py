@@ -65,7 +65,8 @@ def sentence(entry: Entry) -> str:
 
 
 def _change(entry: Entry, name: str | None) -> str:
-    # For a recovering member, ``before_for`` is the time since it went offline.
+    # If the member's state was ``recovering``, ``before_for`` is the time since it went offline. So the text
+    # says "down" for that state.
     before = "down" if entry.before is State.RECOVERING else entry.before
     was = f" (was {before} for {duration(entry.before_for)})" if before is not None else ""
     match entry.kind:

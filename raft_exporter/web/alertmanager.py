@@ -105,7 +105,8 @@ def alerts_of(
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
     """Return the alert for a series, in the format of Alertmanager's API.
 
-    It expires when the alert of the Prometheus rule would end if the problem ended at this moment.
+    The returned alert expires when the alert of the Prometheus rule would end if the problem ended at this
+    moment.
     """
     problem, check = series.problem, series.problem.check
     labels = {
@@ -127,7 +128,7 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
 class RecentErrors:
     """Tracks whether the sidecar had an internal error lately.
 
-    It reads only the error counter, because the error may have stopped the health checks.
+    This class reads only the error counter, because the error may have stopped the health checks.
     """
 
     def __init__(self) -> None:

@@ -57,8 +57,8 @@ _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
 """The advice for a sidecar that does not answer.
 
-The advice is a note of the exception, and not a part of its message. It is useful only if the error ends the
-command, and some commands print the message and go on.
+The advice is a note of the exception, and not a part of its message. The advice is useful only if the error
+ends the command, and some commands print the message and go on.
 """
 
 _Query: TypeAlias = Mapping[str, str | int | None]
@@ -287,7 +287,8 @@ class SidecarClient:
                 if (status := response.status_code) != HTTPStatus.OK:
                     raise ClientError(self._refusal(method, status, _reason(content)), status)
                 return content
-        # The exceptions of requests are subclasses of OSError, and requests can also raise a plain OSError.
+        # Catch OSError: the exceptions of the library ``requests`` are its subclasses, and the library can
+        # also raise a plain OSError.
         except OSError as error:
             failure = ClientError(f"can't query {self.label}: {cause_of(error)}")
             if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):

@@ -229,7 +229,8 @@ async def _bind(text: str) -> list[socket.socket]:
             except OSError as error:
                 if error.errno not in {errno.EAFNOSUPPORT, errno.EADDRNOTAVAIL}:
                     raise
-                # Skip an address that this host does not have. That is often the IPv6 address of localhost.
+                # Skip an address that this host does not have. Such an address is often the IPv6 address of
+                # localhost.
                 missing = error
             else:
                 sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, int(1000 * UNREAD_SECONDS))

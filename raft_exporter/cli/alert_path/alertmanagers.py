@@ -219,8 +219,8 @@ class Alertmanagers:
     def _why_uncertain(self) -> str | None:
         """Return a reason if the counted request may belong to another alert, or None.
 
-        That is possible if time intervals can mute the test alert's route, and other alerts use its
-        integration.
+        The request can belong to another alert if time intervals can mute the test alert's route, and other
+        alerts use its integration.
         """
         timed = sorted(
             name for peer in self._peers for name in peer.timed_receivers & self._receivers().keys()

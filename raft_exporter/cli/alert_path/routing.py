@@ -65,7 +65,10 @@ _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
 
 
 class ConfiguredInhibitRule(Struct):
-    """An inhibit rule: while a source fires, the targets that share its ``equal`` labels send nothing."""
+    """An inhibit rule of Alertmanager.
+
+    While a source alert fires, the target alerts that share its ``equal`` labels send nothing.
+    """
 
     source_matchers: tuple[str, ...] = ()
     source_match: dict[str, str] = field(default_factory=dict)
@@ -77,12 +80,12 @@ class ConfiguredInhibitRule(Struct):
 
     @property
     def has_raft_source(self) -> bool:
-        """Whether the rule names alerts of raft-exporter as its source."""
+        """Whether the rule names alerts of raft-exporter as its source, the alerts that inhibit others."""
         deprecated = (f"{name}={value}" for name, value in (self.source_match | self.source_match_re).items())
         return any(map(_RAFT_ALERT.match, (*self.source_matchers, *deprecated)))
 
     def source_requires(self, label: str) -> bool:
-        """Return whether an alert must have this label to be a source of the rule."""
+        """Return whether an alert must have this label to inhibit others through this rule."""
         matchers = [each for each in self.source_matchers if _parts(each)[0] == label]
         values, patterns = (
             {label: each[label]} if label in each else {}
@@ -95,7 +98,7 @@ class ConfiguredInhibitRule(Struct):
         return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
 
     def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of the source and the target for each inhibition that this rule causes."""
+        """Return the names of the inhibiting and the inhibited alert, for each inhibition by this rule."""
         as_source = self.source_matchers, self.source_match, self.source_match_re
         sources = [each for each in alerts if _selects(each, *as_source)]
         targets = [each for each in alerts if self.targets(each)]
@@ -134,7 +137,7 @@ class Routing(Struct):
         return [each for each in self.route.ends(alert, _DEFAULTS) if integrations.get(each.receiver)]
 
     def inhibitions(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of the source and the target for each inhibition among these alerts."""
+        """Return the names of the inhibiting and the inhibited alert, for each inhibition among these."""
         return {pair for rule in self.inhibit_rules for pair in rule.pairs(alerts)}
 
 

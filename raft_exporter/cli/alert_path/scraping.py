@@ -92,8 +92,8 @@ def _of_member(
     ids = {member.id, member.address, member.raft_id} - {""}
     found = [each for each in targets if each.node in ids]
     here = [each for each in found if each.cluster == cluster]
-    # Ignore the targets of other clusters that use the same ids. Such a cluster also has a node with the id
-    # of the tested node.
+    # Ignore the targets of other clusters that use the same ids. Such a cluster is recognized by a target
+    # that has the id of the tested node.
     twins = [each.cluster for each in targets if each.node == view.node.id]
     elsewhere = [each for each in found if each.cluster not in twins]
     # Several targets can be one sidecar that several jobs scrape. For the tested sidecar, that is certain

@@ -33,7 +33,7 @@ def _lets_unrelated_alert_hide(rule: ConfiguredInhibitRule, ticket: AlertLabels)
     """Return whether the rule can inhibit a ticket because of an alert about something else.
 
     A label in ``equal`` that both alerts lack counts as equal. So ``equal: [instance]`` does not protect a
-    ticket without that label, unless the source must have it, as with ``instance=~".+"``.
+    ticket without that label, unless the inhibiting alert must have it, as with ``instance=~".+"``.
     """
     is_related = rule.has_raft_source or any(ticket.get(name) for name in _OURS.intersection(rule.equal))
     if is_related or not rule.targets(ticket):

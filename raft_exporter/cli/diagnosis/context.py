@@ -1,6 +1,6 @@
 """Collects what ``doctor`` needs to know about the cluster before it reads the host.
 
-The source is the running sidecar, or else the sidecar's configuration and database.
+The data comes from the running sidecar, or else the sidecar's configuration and database.
 """
 
 from __future__ import annotations

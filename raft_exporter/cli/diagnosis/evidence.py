@@ -56,8 +56,8 @@ class Diagnosis:
     def read_host(self, service: HostService, *, with_journal: bool) -> None:
         """Read the host's present state and its recent changes.
 
-        With ``with_journal``, also read the journal. It supplies the server log, unless ``log`` is already
-        set.
+        With ``with_journal``, also read the journal. The journal supplies the server log, unless ``log`` is
+        already set.
         """
         # A busy host is not a fault by itself, so the pressure is shown only during a problem.
         self._pressure = host_state.pressure() if self._is_unwell else []

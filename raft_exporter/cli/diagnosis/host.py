@@ -1,6 +1,6 @@
 """Finds what has changed on this host, for ``doctor``: boots, restarts, files, links and the disk.
 
-It names the files that have changed, but shows nothing of their content.
+This module names the files that have changed, but shows nothing of their content.
 """
 
 from __future__ import annotations

@@ -121,8 +121,8 @@ def _as_text(fields: dict[str, Any]) -> str:
 def _unix_time(text: str) -> float:
     """Return the Unix time of an ISO 8601 or syslog timestamp, or 0 if the text is neither.
 
-    A syslog timestamp is local, and has no year. It gets this year, or the last one if it would be in the
-    future.
+    A syslog timestamp is local, and has no year. The function assumes the present year, or the previous year
+    if the time would otherwise be in the future.
     """
     with suppress(ValueError, OverflowError):
         if text[:1].isdigit():

@@ -22,7 +22,7 @@ _WRITTEN_FOR_THE_POD: Final = Path("/etc/hostname")
 def log_command(pod: str, namespace: str) -> list[RenderableType]:
     """Return the command that passes the server's log to ``doctor``.
 
-    It names no container for the log, because kubectl takes the first one, which is the server.
+    The command names no container for the log, because kubectl takes the first one, which is the server.
     """
     place = shlex.join([pod, "--namespace", namespace])
     return [

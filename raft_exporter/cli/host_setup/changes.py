@@ -171,7 +171,8 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
 def _probe_rule(plan: SidecarPlan, administrator: Administrator) -> SetupChange:
     def add() -> None:
         administrator.add_probe_rule()
-        # A sidecar waits for minutes after a refused probe, so its server must know the rule first.
+        # Wait until the server accepts the write probe, which shows that it knows the new rule. After a
+        # refused probe, a sidecar would wait for minutes before the next one.
         deadline = time.monotonic() + _REPLICATED_WITHIN
         while not plan.administrator and is_probe_refused(plan) and time.monotonic() < deadline:
             time.sleep(0.5)

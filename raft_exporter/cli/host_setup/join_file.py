@@ -30,7 +30,10 @@ class SharedSettings:
     members: list[str]
     files: dict[str, str] = field(repr=False)
     restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
-    """The restart time in seconds. Versions before 0.7.0 write neither this nor ``expected_voters``."""
+    """``cluster.restart_time``: the seconds in which a stopped server may return without a notification.
+
+    Versions before 0.7.0 write neither this field nor ``expected_voters``.
+    """
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
     write_probe: bool | UnsetType = UNSET
     """True if the sidecar has the write probe. Otherwise, the file omits this field.

@@ -40,7 +40,7 @@ class SetupOptions(NamedTuple):
         return self.write_probe or (joined is not None and joined.write_probe is True)
 
     def restart_time_of(self, system: str) -> float | None:
-        """Return the restart time of the option, or else of the join file. None if neither has one."""
+        """Return ``cluster.restart_time`` from the option, or else the join file. None if neither has it."""
         joined = self.joined.get(system)
         return joined.restart_time if joined and self.restart_time is None else self.restart_time
 
@@ -61,7 +61,10 @@ class SidecarPlan:
     """The text of the new configuration file. Empty if the sidecar already has one."""
     identity: list[str] = field(default_factory=list)
     members: Mapping[str, bool] = field(default_factory=dict)
-    """The Raft address of each member, with whether it votes. It can be empty until there is a token."""
+    """The Raft address of each member, with whether it votes.
+
+    The mapping can be empty until there is a token.
+    """
     administrator: Administrator | None = None
     """The administrator's connection if ``setup`` must create a token. Otherwise, None."""
     warnings: list[str] = field(default_factory=list)
@@ -122,7 +125,7 @@ class SidecarPlan:
 
 
 def own_paths(unit: Unit) -> dict[str, Path]:
-    """Return where ``setup`` puts each file. It changes no file at another path."""
+    """Return where ``setup`` puts each file. ``setup`` changes no file at another path."""
     return {name: unit.config.parent / unit.instance / name for name in FILE_NAMES}
 
 

@@ -282,7 +282,10 @@ class _Consul(_Agent):
         return "global-management" in self._policies(api)
 
     def reports_data_dir(self, api: ServerConnection) -> bool:
-        """Return whether Consul reports an absolute data directory. It does not resolve a relative one."""
+        """Return whether Consul reports an absolute data directory.
+
+        Consul does not resolve a relative one.
+        """
         settings = _object(_object(api.send("GET", "/v1/agent/self").body).get("DebugConfig"))
         return str(settings.get("DataDir")).startswith("/")
 

@@ -89,7 +89,8 @@ class RecoveryPlan(Generic[_M]):
     missing_entries: int | None
     """How many log entries the recovery may lose. None if that is unknown.
 
-    That is how far the other members' logs were ahead of the logs of ``voters`` when they were last seen.
+    The number is how far the other members' logs were ahead of the logs of ``voters`` when they were last
+    seen.
     """
 
 
@@ -134,8 +135,8 @@ def may_be_blocked(checks: Iterable[str], *, lost_or_alone: bool) -> bool:
 def _lost_by_default(members: Sequence[_M]) -> list[_M]:
     """Return the members that count as lost if the operator names none.
 
-    These are the stopped members, but only if all other members run. Otherwise, the stopped members may be
-    the ones that have survived, and the result is empty.
+    The stopped members count as lost, but only if all other members run. Otherwise, the stopped members may
+    be the ones that have survived, and the result is empty.
     """
     is_clear = any(map(_remains, members)) and not any(map(_is_unclear, members))
     return list(filter(is_stopped, members)) if is_clear else []

@@ -195,8 +195,10 @@ class _Restart:
         """Yield the other members that must restart before ``peer``.
 
         A leader that blocks the writes comes first. Any other member with an override comes first too,
-        because the operator may stop it at any moment. But if the next restart is reserved for ``peer``,
-        those overrides do not count.
+        because the operator may stop it at any moment.
+
+        The overrides of other members do not count if the next restart is reserved for ``peer``, because only
+        one member can have that reservation.
         """
         if self._first is not None:
             yield f"{self._worded(self._first).summary} Restart it first."

@@ -1,7 +1,7 @@
 """Sums up in one word what all problems together mean for the cluster.
 
-The status page, the commands and the dashboards all show this effect first. It is decided only here, so that
-they agree.
+The status page, the commands and the dashboards all show this effect first. Only this module decides the
+effect, so that they all show the same one.
 """
 
 from __future__ import annotations

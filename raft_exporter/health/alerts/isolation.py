@@ -1,8 +1,8 @@
 """Describes what a sidecar can report while its node is isolated.
 
-It knows which voters it can't reach, and since when. It can't know whether they have failed, or whether its
-own node is cut off. So ``notifications.py`` turns the isolation into a suspicion of a lost quorum, which
-Prometheus confirms or overrules.
+The sidecar knows which voters it can't reach, and since when. It can't know whether they have failed, or
+whether its own node is cut off. So ``notifications.py`` turns the isolation into a suspicion of a lost
+quorum, which Prometheus confirms or overrules.
 """
 
 from __future__ import annotations

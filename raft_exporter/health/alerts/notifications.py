@@ -1,8 +1,8 @@
 """Turns the problems of a verdict into notices: what each notification says, and whether it is sent.
 
 This module adds the title, text and first step to each problem. It also marks the problems that are muted,
-that wait for a restart, or that are a consequence of another one. It runs after the verdict, so it changes no
-fact. ``prometheus_series.py`` and the views read the result.
+that wait for a restart, or that are a consequence of another one. This module runs after the verdict, so it
+changes no fact. ``prometheus_series.py`` and the views read the result.
 
 Each sidecar writes the texts itself, because a report has only the names of checks and causes. So no text
 from another host reaches a notification.
@@ -277,8 +277,8 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 def if_no_writes(verdict: Verdict) -> str:
     """Return a notification's sentence about writes, if the sidecars have no proof that writes work.
 
-    It says that no writes are possible only if a problem shows that. Otherwise, the leader may still accept
-    the writes that reach it directly.
+    The sentence says that no writes are possible only if a problem shows that. Otherwise, the leader may
+    still accept the writes that reach it directly.
     """
     if verdict.writes is None:
         return "It is unknown whether writes work."
@@ -302,8 +302,8 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
 def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:
     """Return the outage that this sidecar suspects, but that too few other sidecars confirm, or None.
 
-    The status page and the commands show it first. It has the members and the advice of the page, and says
-    that no other sidecar confirms it.
+    The status page and the commands show this outage first. The result has the members and the advice of the
+    page, and says that no other sidecar confirms it.
     """
     outage = next((each for each in notices.suspected if each.check.meaning.claims_no_majority), None)
     candidates = (*notices.problems, *notices.pending)

@@ -1,8 +1,8 @@
 """The one ``kubectl`` command at the end of an alert's advice, if the servers run in pods.
 
 ``config/profiles.yml`` has the words for pods. This module chooses the command that shows the cause, or that
-does what the advice says. It needs no access to the Kubernetes API: the sidecar knows its own namespace, and
-each member's host name is the name of its pod.
+does what the advice says. The choice needs no access to the Kubernetes API: the sidecar knows its own
+namespace, and each member's host name is the name of its pod.
 """
 
 from __future__ import annotations

@@ -112,7 +112,8 @@ class AlertSeries(NamedTuple):
     def is_delivered(self) -> bool:
         """Whether Alertmanager has presumably sent the alert, or is about to.
 
-        That is a page that was never inhibited, or any alert that has fired uninhibited for ``GROUP_WAIT``.
+        That is so for a page that was never inhibited, and for any alert that has fired uninhibited for
+        ``GROUP_WAIT``.
         """
         return self.has_lasted or (self.problem.pages and self.inhibited_at == NEVER)
 
@@ -144,9 +145,9 @@ class ExportedAlerts:
         self._missed: Set[Key] = set()
         """The inhibiting alerts that other sidecars raised while this one could not judge the cluster.
 
-        That was while it was starting, or lacked the reports of most voters. Only alerts that still fire are
-        listed. An alert that begins later needs no entry, because this sidecar either raises that alert too,
-        or overrules it.
+        This sidecar could not judge while it was starting, or while it lacked the reports of most voters.
+        Only alerts that still fire are listed. An alert that begins later needs no entry, because this
+        sidecar either raises that alert too, or overrules it.
         """
 
     def update(
@@ -325,8 +326,8 @@ def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
     """Return a series that records ``now`` as a time at which writes may fail, unless they provably work.
 
-    The time goes into ``doubted_at``. It stops advancing ``OUTAGE_HELD`` seconds after the problem at the
-    latest, because some set-ups can never prove that writes work.
+    The time goes into ``doubted_at``. That field stops advancing ``OUTAGE_HELD`` seconds after the problem at
+    the latest, because some set-ups can never prove that writes work.
     """
     is_open = not verdict.writes and now - series.fired_at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
@@ -432,8 +433,8 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     """Return whether a series is still exported even if its problem has ended.
 
     A sidecar can't tell whether a problem of the cluster has ended if its node is not a member, or if it
-    finds no majority and lacks the other sidecars' reports. It then keeps only its suspicions, and the alerts
-    about its own node.
+    finds no majority and lacks the other sidecars' reports. The sidecar then keeps only its suspicions, and
+    the alerts about its own node.
     """
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
     return (can_judge or series.is_suspicion) and now < series.held_until
@@ -442,8 +443,8 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
 def _ended(series: AlertSeries) -> AlertSeries:
     """Return a series as it is exported after its problem has ended.
 
-    It keeps its title, because its alert still fires. Its advice becomes ``LAST_STEP``. Its value drops, so
-    that the text of a sidecar that still has the problem wins.
+    The series keeps its title, because its alert still fires. Its advice becomes ``LAST_STEP``. Its value
+    drops, so that the text of a sidecar that still has the problem wins.
     """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
     problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
@@ -453,9 +454,9 @@ def _ended(series: AlertSeries) -> AlertSeries:
 def _if_it_persists(problem: Problem) -> str:
     """Return the text for an outage's alert that is still exported after the outage has ended.
 
-    It is the beginning of the advice, in case writes still fail. If an outage comes and goes, its only page
-    can be sent during a pause, with this text. So the text must still say what to do. It has as many whole
-    sentences as fit into one label. For other problems, the text is empty.
+    The text is the beginning of the advice, in case writes still fail. If an outage comes and goes, its only
+    page can be sent during a pause, with this text. So the text must still say what to do. The text has as
+    many whole sentences as fit into one label. For other problems, the text is empty.
     """
     if not problem.check.is_about_writes:
         return ""
@@ -468,10 +469,12 @@ def _if_it_persists(problem: Problem) -> str:
 def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
     """Return whether a series is dropped because it is a consequence of another one, which notifies instead.
 
-    A consequence that began at least ``GROUP_WAIT`` before the main series stays: it has notified, and
-    dropping it would report it as resolved. The consequence also stays if the main series has a lower level,
-    which says how much the sidecar knows. The rules could then reject the main series, and neither series
-    would notify.
+    A consequence is not dropped in two cases:
+
+    - The consequence began at least ``GROUP_WAIT`` before the main series. It has then notified, and dropping
+      it would report it as resolved.
+    - The main series has a lower level, which says how much the sidecar knows. The rules could then reject
+      the main series, and neither series would notify.
     """
     part = series[key]
     return any(

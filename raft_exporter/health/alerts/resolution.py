@@ -58,7 +58,7 @@ class Resolutions:
         """Track the present outage. ``outages`` are the problems about writes that have a series.
 
         An outage lasts until writes work again. ``probed`` is the latest outage that the write probes have
-        measured. Its times replace the estimates from the verdicts.
+        measured. The times of ``probed`` replace the estimates from the verdicts.
         """
         now = verdict.vote.now
         if outages:
@@ -144,8 +144,8 @@ class Resolutions:
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:
     """Return whether a problem has really ended.
 
-    It has if the sidecars do not agree on it any more, and one that would detect it reports that it does not
-    exist.
+    A problem has ended if the sidecars do not agree on it any more, and one that would detect it reports that
+    it does not exist.
 
     The end of its series does not prove that. A series also ends when the only sidecar with the problem
     stops, and while the problem waits for a restart.

@@ -61,7 +61,7 @@ STOPPED_AFTER_STALL: Final = Cause(
     "the repair: {start_if_down}",
     "{member} had stalled, and {is} down.",
 )
-"""The cause for a member that was stalled, and is down since then.
+"""The cause for a member that hung (state ``stalled``), and has been down since then.
 
 The page about a stalled leader tells the operator to kill it, and to keep it stopped. The next page, about
 the missing voter, must not tell the operator to start it again.
@@ -245,7 +245,7 @@ def details(inputs: CheckInput, peers: Collection[str]) -> str:
 
 
 def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
-    """Return why a member is offline or recovering."""
+    """Return why a member is in the state ``offline`` or ``recovering``."""
     state, member = inputs.state, inputs.state.members[peer]
     if member.detected.state is State.RECOVERING:
         return RETURNING
@@ -264,8 +264,9 @@ def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
 def _is_replaced(inputs: CheckInput, peer: str) -> bool:
     """Return whether a new voter seems to have replaced a failed member that is still in the configuration.
 
-    The new voter has joined since the failure, and the cluster has more voters than it should. The cluster
-    must also have a quorum, because the step is to remove the old member, and only a leader can do that.
+    That is so if the new voter has joined since the failure, and the cluster has more voters than it should.
+    The cluster must also have a quorum, because the step is to remove the old member, and only a leader can
+    do that.
     """
     quorum = inputs.quorum
     is_surplus = quorum is not None and not quorum.lost and quorum.voters > inputs.state.roster.size
@@ -276,8 +277,9 @@ def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
     """Return what the result of the probes says about an offline member."""
     state, member = inputs.state, inputs.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
-        # A sealed server also gives a bad answer to the probe. So if the system has a seal, blame a proxy
-        # only if the member's own sidecar reports, and has not said that it is sealed.
+        # The probe's outcome is ``BAD_ANSWER`` if a proxy answers at the member's address, but also if the
+        # server is sealed. So if the system has a seal, blame a proxy only if the member's own sidecar
+        # reports, and has not said that it is sealed.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, inputs.now)
         return PROXY if is_told or not inputs.sidecar.profile.has_seal else None
     if may_lead(inputs, peer):
@@ -312,8 +314,11 @@ def new_address(inputs: CheckInput, peer: str) -> str:
 def may_lead(inputs: CheckInput, peer: str) -> bool:
     """Return whether a hung voter may be the leader, while this node can't tell who leads.
 
-    It is not the leader if another sidecar names a different leader or reports none. It is not the leader
-    either if any log has changed since it began to hang, because a new leader adds an entry.
+    The voter is not the leader in two cases:
+
+    - Another sidecar names a different leader, or reports none.
+    - Any log has changed since the voter began to hang. That shows a failover, because a new leader adds an
+      entry.
     """
     member = inputs.state.members[peer]
     if inputs.leader.exists is not None or not (member.is_voter and member.hangs):
@@ -375,7 +380,8 @@ def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
     # If all voters keep going offline, ``standing.py`` assumes a rolling restart. But a rolling restart does
     # not lose the quorum. So if the quorum is lost, the repeated failures count as crashes.
     crashes = member.is_flapping(inputs.now) and inputs.quorum is not None and inputs.quorum.lost
-    # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before.
+    # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before. So
+    # such a server does not get the cause ``CRASHES``.
     waits = inputs.state.is_sealed(peer, inputs.now) or observed(inputs, peer) in of_failure(
         Failure.MEMBERSHIP
     )

@@ -144,7 +144,7 @@ class CheckInput:
         return has_empty_log or state.node.opinion.has_no_members or self.sidecar.has_not_joined
 
     def is_refuted(self, peer: str) -> bool:
-        """Return whether a voter takes part in the cluster, although it looks offline or stalled here.
+        """Return whether a voter takes part in the cluster, although it is ``offline`` or ``stalled`` here.
 
         For example, a firewall rejects this sidecar's probes, but the voter still stores new log entries.
         """
@@ -233,7 +233,7 @@ class Finding(NamedTuple):
     """
     cause: Cause | None = None
     detail: str = ""
-    """Further sentences for the text of a notification. Its title omits them."""
+    """Further sentences for the text of a notification. The notification's title omits them."""
     members: Sequence[str] = ()
     """For a check of the whole cluster: the members that cause the problem, such as the missing voters."""
     missing: str = ""
@@ -241,18 +241,18 @@ class Finding(NamedTuple):
     mixed_step: str = ""
     """The advice on what to do first if the ``members`` have different causes.
 
-    It replaces the advice of the cause or the check.
+    This advice replaces the advice of the cause or the check.
     """
 
 
 class Need(Struct, frozen=True):
-    """Evidence that a check needs, and that a sidecar has only with the right sources."""
+    """Evidence that a check needs, and that a sidecar has only with the right data sources."""
 
     name: str
     text: str
     """Names the evidence, in words that complete the sentence "The sidecar can't see ..."."""
     setting: str
-    """The advice for the operator: how to give the sidecar a source for this evidence."""
+    """The advice for the operator: how to give the sidecar a data source for this evidence."""
     is_met: Callable[[CheckInput], bool]
     without_api: str = ""
     """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
@@ -261,7 +261,7 @@ class Need(Struct, frozen=True):
 class CheckDetection(Struct, frozen=True, kw_only=True):
     """Which sidecars can detect the problem of a check, and what shows that the problem has ended.
 
-    By default, each sidecar can detect the problem from its start on, without any optional source.
+    By default, each sidecar can detect the problem from its start on, without any optional data source.
     """
 
     needs: tuple[Need, ...] = ()
@@ -315,7 +315,10 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     A maintenance mutes the problems of such a check.
     """
     counts_restarts: bool = False
-    """Whether the check reports a member that restarts too often. It then ignores the restart time."""
+    """Whether the check reports a member that restarts too often.
+
+    Such a check notifies without waiting for ``cluster.restart_time``, the grace period for a restart.
+    """
     claims_no_majority: bool = False
     """Whether the problem claims that no majority of the voters works.
 
@@ -370,7 +373,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds.
 
     A simple check needs only the eight fields without a default. The three groups at the end are for checks
-    that need a special source, that concern the quorum or a restart, or whose alert ends in an unusual way.
+    that need a special data source, that concern the quorum or a restart, or whose alert ends in an unusual
+    way.
     """
 
     # The fields in this group say what the check is, and when it fires.

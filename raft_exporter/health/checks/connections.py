@@ -46,7 +46,8 @@ _CANT_FORWARD: Final = Cause(
 )
 """The cause for a member that has failed in gossip, and whose forwarded requests are seen to fail too.
 
-It replaces ``_GOSSIP``, because the failed requests are a fact, and the gossip is only a possible reason.
+This cause replaces ``_GOSSIP``, because the failed requests are a fact, and the gossip is only a possible
+reason.
 """
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
@@ -237,7 +238,7 @@ def _with_known_cause(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def can_tell(inputs: CheckInput, finding: Finding) -> bool:
-    """Return whether the source of an earlier finding still works.
+    """Return whether the data source that showed an earlier finding still works.
 
     Only the node's API shows gossip and forwarding, so a finding with such a cause needs a recent status.
     """
@@ -255,7 +256,7 @@ def _failed_connections(inputs: CheckInput) -> Iterator[Finding]:
         return
     for peer, member in state.members.items():
         # The member is online because its heartbeats arrive, but its host has stopped answering the probes.
-        # That matters, because a follower forwards writes to the Raft port of its leader.
+        # The missing answers matter, because a follower forwards writes to the Raft port of its leader.
         evidence = member.evidence
         if peer in inputs.failing or member is state.own:
             continue

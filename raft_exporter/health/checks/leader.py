@@ -193,8 +193,8 @@ def _leader_stalled(inputs: CheckInput) -> Iterator[Finding]:
 def _last_leader_if_stalled(inputs: CheckInput) -> str:
     """Return the id of the last known leader if its main loop hangs, and it may still lead. Else empty.
 
-    This is for the case that no source names a leader any longer. In some systems, a follower asks the leader
-    who leads. So the follower names no leader when the leader's API hangs too, although the leader's
+    This is for the case that no data source names a leader any longer. In some systems, a follower asks the
+    leader who leads. So the follower names no leader when the leader's API hangs too, although the leader's
     heartbeats still prevent an election.
     """
     last = inputs.state.node.leader_id
@@ -506,8 +506,10 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
 def _sees_enough(inputs: CheckInput) -> bool:
     """Return whether ``writes_unknown`` is unnecessary, although no sidecar names a leader.
 
-    That is so if another check already reports the outage. It is also so if a quorum of voters works, in a
-    set-up whose sources never show a leader.
+    That is so in two cases:
+
+    - Another check already reports the outage.
+    - A quorum of voters works, in a set-up whose data sources never show a leader.
     """
     quorum, own = inputs.quorum, inputs.state.own
     if quorum is None:

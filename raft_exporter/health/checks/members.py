@@ -59,9 +59,9 @@ _WITHOUT_ENTRIES: Final = 9.5
 Some followers report their log only every 5 s. With this value, three reports with the same index, which span
 10 s, are enough to detect the stall.
 
-After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That raises no
-false alert, because a follower that returns is online only after 3 T (T is the HeartbeatTimeout, from 0.3 to
-1 s). After an interruption of less than T, the leader waits much less.
+After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That pause
+raises no false alert, because a follower that returns is online only after 3 T (T is the HeartbeatTimeout,
+from 0.3 to 1 s). After an interruption of less than T, the leader waits much less.
 """
 
 
@@ -144,7 +144,10 @@ _NOT_APPLYING: Final = Cause(
 
 
 def _peer_stalled(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield the followers that are stalled, or that apply no entries. A stalled leader has its own checks."""
+    """Yield the followers that hang (state ``stalled``), or that apply no entries.
+
+    A leader that hangs has its own checks.
+    """
     stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in inputs.faults.not_applying)
     return (
         finding
@@ -306,7 +309,8 @@ def _flapping(inputs: CheckInput) -> Iterator[Finding]:
 def _crashes_daily(inputs: CheckInput, member: Member) -> bool:
     """Return whether a member went offline four times within a day, and rolling restarts do not explain it.
 
-    If such a member is back within the restart time each time, no other alert reports its crashes.
+    If such a member is back within the grace period (``cluster.restart_time``) each time, no other alert
+    reports its crashes.
     """
     return member.fails_daily(inputs.now) and not is_rolling_restart(inputs.voter_input, member)
 
@@ -456,7 +460,7 @@ _LEADERS_STOP: Final = Cause(
 
 def _leader_unstable(inputs: CheckInput) -> Iterator[Finding]:
     changes = inputs.trends.leader_changes
-    # A rolling restart can change the leader once for each voter.
+    # A rolling restart can change the leader once for each voter, so only more changes than voters count.
     if changes > inputs.trends.voters.most(CHURN, inputs.now) > 0:
         detail = f"That happened {changes} times in the last 15 minutes."
         stops = {each.server.id: each.stops_since(inputs.now - CHURN) for each in inputs.state.members.voters}

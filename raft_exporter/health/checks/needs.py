@@ -1,7 +1,8 @@
 """Says which evidence each health check needs, and whether this sidecar has it.
 
 Without its evidence, a check can't detect its problem. ``problems/cant_tell.py`` then lists the check as one
-on which the sidecar abstains, and ``doctor`` shows the advice from this module on how to add the source.
+without a result, so that the sidecar does not vote on it. ``doctor`` shows the advice from this module on how
+to add the data source.
 """
 
 from __future__ import annotations
@@ -200,7 +201,7 @@ WORKING_CODE: Final = Need(
 )
 """Stands for the missing result of a check whose condition has raised an exception.
 
-``doctor`` and the API list it like evidence for which the sidecar lacks a source.
+``doctor`` and the API list it like evidence for which the sidecar lacks a data source.
 """
 EXPECTED_VOTERS: Final = Need(
     "expected_voters",

@@ -39,7 +39,7 @@ from raft_exporter.health.voters.standing import Absence
 _UNSAVED: Final = 100_000
 """The number of log entries since the last snapshot above which a node seems to take no snapshots.
 
-That is more than ten times what hashicorp/raft and its products expect.
+This number is more than ten times what hashicorp/raft and its products expect.
 """
 
 

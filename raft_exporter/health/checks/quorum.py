@@ -69,8 +69,9 @@ def _missing(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) ->
 def _common(found: Collection[Cause | None]) -> Cause | None:
     """Return the one cause that all missing voters share. None if they have different causes.
 
-    Voters in a crash loop are down and recovering in turn, so their causes differ at any one moment. If one
-    voter has the cause ``CRASHES``, that is the result, unless another voter has a cause in ``_NO_CRASH``.
+    Voters in a crash loop alternate between the states ``offline`` and ``recovering``, so their causes differ
+    at any one moment. If one voter has the cause ``CRASHES``, that is the result, unless another voter has a
+    cause in ``_NO_CRASH``.
     """
     if causes.CRASHES in found and _NO_CRASH.isdisjoint(found):
         return causes.CRASHES
@@ -133,7 +134,7 @@ _AT_RISK: Final[dict[Cause | None, Cause]] = {
 }
 """For each cause of a missing voter, its variant for ``quorum_at_risk``.
 
-Its advice also warns against restarting the other voters.
+The variant's advice also warns against restarting the other voters.
 """
 
 
@@ -199,8 +200,8 @@ def _commits(inputs: CheckInput) -> bool:
 def _may_be_twin(inputs: CheckInput) -> bool:
     """Return whether another server may have taken this node's place, in a cluster that still has a leader.
 
-    The Raft configuration has a different address for this node's id, so the leader sends the entries there.
-    A copy of this node may store them, and the quorum is then not lost.
+    That is possible if the Raft configuration has a different address for this node's id. The leader then
+    sends the entries to that address. A copy of this node may store them, and the quorum is then not lost.
     """
     node, own = inputs.state.node, inputs.state.own
     is_elsewhere = own is not None and differ(node.opinion.address or node.address, own.server.address)
@@ -385,7 +386,8 @@ def _time_to_return(inputs: CheckInput, peer: str, absence: Absence) -> float:
 def _is_next(inputs: CheckInput, peer: str) -> bool:
     """Return whether a voter has just stopped, soon after another voter returned, as in a rolling restart.
 
-    The problem can still be pending from the first voter's absence. Without more time, the two short absences
+    The problem can still be pending from the first voter's absence. So the second voter gets
+    ``CATCH_UP_TIME`` to return, in addition to the check's usual wait. Otherwise, the two short absences
     would add up to a page.
     """
     member = inputs.state.members[peer]

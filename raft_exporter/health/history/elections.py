@@ -56,8 +56,8 @@ class Elections:
             self._led_since, self._last_change_at = None, now
             if self._short_lived >= _MANY and now - self._first_change_at >= _OUTAGE:
                 self.changing_since = self._first_change_at
-        # A time without changes also resets the count, because a node that is down never sees a lasting
-        # leader.
+        # Reset the count of short-lived leaders after ``_OUTAGE`` seconds without a leader change. Waiting
+        # for a lasting leader is not enough, because a node that is down never sees one.
         elif now - self._last_change_at >= _OUTAGE:
             self._short_lived, self.changing_since = 0, None
         self._changes = total

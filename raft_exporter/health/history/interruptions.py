@@ -77,7 +77,8 @@ class Interruptions:
 def _take_much_time(spans: list[tuple[float, float]]) -> bool:
     """Return whether the interruptions fill at least a quarter of the time from the first to the last.
 
-    The longest one is left out. Otherwise, a few short elections after a long outage would page again.
+    The longest interruption is left out. Otherwise, a few short elections after a long outage would page
+    again.
     """
     lengths = [end - start for start, end in spans]
     longest, whole = max(lengths), spans[-1][1] - spans[0][0]

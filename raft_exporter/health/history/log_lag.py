@@ -119,8 +119,8 @@ class LogHistory:
     ) -> bool:
         """Return whether a member that was last away at ``away_at`` has caught up.
 
-        Some set-ups never show a member's log. It then counts as caught up after 15 s, because it would
-        otherwise be missing forever after its first restart.
+        Some set-ups never show a member's log. The member then counts as caught up after 15 s, because it
+        would otherwise be missing forever after its first restart.
         """
         if not _is_fresh(member):
             return False
@@ -135,7 +135,7 @@ class LogHistory:
         return member.server.id in self._had_log and member.log_at <= max(away_at, now - _REPORTED)
 
     def has_lost_log(self, member: Member, now: float) -> bool:
-        """Return whether a member's log was known before it left, and no source shows it since its return.
+        """Return whether a member's log was known before it left, and has not been reported since its return.
 
         The member may have lost its data. For example, a server without data rejects the token with which its
         sidecar reads the log. So the member has not caught up, however long that lasts.
@@ -194,7 +194,7 @@ class LogHistory:
     def is_catching_up(self, peer: str) -> bool:
         """Return whether a member has returned or joined, and evidence shows that it has not caught up.
 
-        It is behind the leader, installs a snapshot, or may have lost its log.
+        That is so if the member is behind the leader, installs a snapshot, or may have lost its log.
         """
         return peer in self._catching_up
 

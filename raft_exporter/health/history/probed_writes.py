@@ -102,9 +102,12 @@ def _since_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) ->
 def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> bool:
     """Return whether these failures show that the cluster takes no writes.
 
-    A sidecar that has no probe, or can't tell, abstains. So if only two of five sidecars have the probe,
-    their failures are enough. A sidecar that sends no report does not abstain, because it may belong to a
-    working majority from which this sidecar is cut off.
+    A sidecar abstains if it has no probe, or if its probe proves nothing about writes. The majority is
+    counted without the sidecars that abstain. So if only two of five sidecars have the probe, their failures
+    are enough.
+
+    A sidecar that sends no report does not abstain, because it may belong to a working majority from which
+    this sidecar is cut off.
     """
     if len(failing) >= majority(voters):
         return True
@@ -117,8 +120,8 @@ def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> b
 def _start(failing: Sequence[VoterProbe]) -> float:
     """Return when these probes began to fail together.
 
-    That is the first failure after the last success of any of them. For example, if n3 has been down for an
-    hour, the outage begins with the first probe that fails through n2.
+    The result is the time of the first failure after the last success of any of them. For example, if n3 has
+    been down for an hour, the outage begins with the first probe that fails through n2.
     """
     last_good = max(probe.since if probe.worked_at is None else probe.worked_at for probe in failing)
     return min((probe.since for probe in failing if probe.since >= last_good), default=last_good)

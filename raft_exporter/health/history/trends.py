@@ -141,7 +141,8 @@ class Trends:
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.count_changes(node.leader_changes_total, now)
         opinion = state.recent_opinion(now)
-        # A leader that is active by its own report serves the clients that reach it directly.
+        # A leader that is active by its own report serves the clients that reach it directly. So it counts as
+        # serving even if the requests through this node fail.
         serves = not opinion.requests_fail or state.reports.leader(state.thresholds, now) is not None
         if self.probes.fail and self.probes.worked is None:
             serves = False

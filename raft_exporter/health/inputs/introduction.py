@@ -12,8 +12,8 @@ from msgspec import Struct
 class PresumedMember(Struct, frozen=True):
     """The member that the other sidecars expect on this host.
 
-    This sidecar uses it only to label and mute the alerts about its own node. It still has no report, and no
-    vote.
+    This sidecar uses the presumed member only to label and mute the alerts about its own node. The sidecar
+    still has no report, and no vote.
     """
 
     id: str = ""

@@ -1,8 +1,8 @@
 """Finds the checks and members for which this sidecar can't tell whether there is a problem, and why.
 
 A problem that is missing from a report normally counts as a vote that it has ended. That would be wrong if
-the sidecar has just started, or has lost the source that showed the problem. So its report also lists what it
-can't tell, and ``verdict/ballot.py`` reads that list.
+the sidecar has just started, or has lost the data source that showed the problem. So its report also lists
+what it can't tell, and ``verdict/ballot.py`` reads that list.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ _NEEDED_BY: Final = {
 _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 """The states in which a member has a problem of its own.
 
-If the sidecar has lost the source for an earlier problem of that member, the new problem replaces the earlier
-one, which then need not stay open for lack of proof.
+If the sidecar has lost the data source that showed an earlier problem of that member, the new problem
+replaces the earlier one, which then need not stay open for lack of proof.
 """
 
 
@@ -40,7 +40,7 @@ class CantTell:
 
     def __init__(self) -> None:
         self.missing_sources: dict[Need, list[HealthCheck]] = {}
-        """Each kind of evidence that the sidecar has no source for, with the checks that depend on it."""
+        """Each kind of evidence for which the sidecar has no data source, with the checks that need it."""
         self.errors: dict[str, Exception] = {}
         """The exception of each check that failed in the last update. The other checks go on."""
         self.members: set[str] = set()
@@ -83,15 +83,16 @@ class CantTell:
             if _has_lost_source(problem, inputs):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
                 if problem.check.meaning.is_stall and problem.peer == inputs.state.node.id:
-                    # The other sidecars see this node's stall only through the source that this sidecar has
-                    # lost. So report that the member can't be judged.
+                    # The other sidecars see this node's stall only through the data source that this sidecar
+                    # has lost. So report that the member can't be judged.
                     self.members.add(problem.peer)
             elif (
                 problem.check.detection.can_tell
                 and problem.phase is Phase.UNVERIFIED
                 and problem.key in waiting
             ):
-                # The source is back, and shows the fault again. The problem must stay open until it fires.
+                # The data source is back, and shows the fault again. The problem must stay open until it
+                # fires.
                 self._checks[problem.check.name] = WhyCantTell.WARMING_UP
 
     def _warming_up(self, inputs: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
@@ -127,7 +128,7 @@ class CantTell:
 
 
 def _has_lost_source(problem: Problem, inputs: CheckInput) -> bool:
-    """Return whether this sidecar lacks the source that would show the end of a problem."""
+    """Return whether this sidecar lacks the data source that would show the end of a problem."""
     check, state = problem.check, inputs.state
     if check.detection.can_tell is None:
         return False

@@ -174,8 +174,8 @@ class Findings:
             )
             may_fire = true_at == inputs.now and (self.has_started or check is WRITES_UNKNOWN)
             lasted = inputs.now - since
-            # A problem that already fires goes on. A new one must be true right now, and must have outlasted
-            # its extra wait too.
+            # A problem that already fires keeps firing. A new problem fires only if its condition is true
+            # right now, and has lasted for ``wait`` plus the finding's ``extra_wait``.
             goes_on = key in fired and lasted >= wait
             begins = may_fire and lasted >= wait + finding.extra_wait
             if goes_on or begins:

@@ -107,9 +107,9 @@ INHIBIT_RULES: Final = (
     # RaftLeaderStalled inhibits RaftNoLeader: the advice for a stalled leader is to kill it, and the election
     # that follows can be slow.
     InhibitRule("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
-    # A stalled leader's API can hang too. That raises RaftSourceDown, which RaftLeaderUnresponsive normally
-    # inhibits. But RaftLeaderUnresponsive counts as a consequence of RaftLeaderStalled, and so is not
-    # exported.
+    # A stalled leader's API can hang too. The hung API raises RaftSourceDown, which RaftLeaderUnresponsive
+    # normally inhibits. But RaftLeaderUnresponsive counts as a consequence of RaftLeaderStalled, and so is
+    # not exported.
     InhibitRule("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # RaftLeaderUnresponsive inhibits RaftQuorumAtRisk: a leader that is cut off in gossip removes its
     # followers, which puts the quorum at risk.
@@ -131,8 +131,8 @@ INHIBIT_RULES: Final = (
     ),
     InhibitRule("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
-    # RaftQuorumAtRisk inhibits the alerts about a failed sidecar or source only if they name no member. If
-    # such an alert names a member, the ticket about that member inhibits it.
+    # RaftQuorumAtRisk inhibits the alerts about a failed sidecar or data source only if they name no member.
+    # If such an alert names a member, the ticket about that member inhibits it.
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
     # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
     # names them inhibits the page that does not.

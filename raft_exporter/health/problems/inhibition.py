@@ -43,7 +43,8 @@ def is_part(part: Key, whole: Key) -> bool:
 def is_form(part: Key, whole: Key) -> bool:
     """Return whether ``part`` is only another form of ``whole``, and so needs no advice of its own.
 
-    That is a consequence or a milder form that is about the same member, or about the cluster.
+    That is so if ``part`` is a consequence or a milder form of ``whole``, and is about the same member or
+    about the cluster.
     """
     return is_part(part, whole) and part[1] in {"", whole[1]}
 
@@ -57,7 +58,9 @@ def whole_of(part: Key, problems: Iterable[Key]) -> Key | None:
 
 
 def main_problem(problem: Key, problems: Sequence[Key], missing: Collection[str]) -> Key:
-    """Return the main problem of the incident to which ``problem`` belongs. That can be ``problem`` itself.
+    """Return the main problem of the incident to which ``problem`` belongs.
+
+    The result can be ``problem`` itself.
 
     The function follows the inhibitions among ``problems`` upward, until it reaches a problem that no other
     one inhibits. ``missing`` are the ids of the voters that do not count for the failure tolerance.

@@ -26,14 +26,14 @@ class WhyCantTell(Enum):
     """Why a sidecar can't tell the result of a check."""
 
     NO_SOURCE = auto()
-    """The sidecar lacks a source for the check, but no open problem rests on that source.
+    """The sidecar lacks a data source for the check, but no open problem rests on that source.
 
     This reason does not keep a problem of the cluster or of a member from being resolved.
     """
     WARMING_UP = auto()
     """The sidecar has not watched for long enough, as after its start."""
     SOURCE_LOST = auto()
-    """The sidecar has lost the source that showed a problem that is still open."""
+    """The sidecar has lost the data source that showed a problem that is still open."""
     INTERNAL_ERROR = auto()
 
 
@@ -151,7 +151,11 @@ class Problem(Struct, frozen=True, kw_only=True):
     def restart(self) -> Restart:
         """Which members ``safe-to-restart`` allows while this problem fires.
 
-        That is the rule of its check. But if a restart does not help with its cause, the problem forbids no
-        restart.
+        Normally, the problem's check sets this rule. For example, a leader that blocks writes must be
+        restarted before all other members.
+
+        If a restart is not the remedy for the problem's cause, the rule does not apply, and this problem
+        forbids no restart. For example, a leader behind a firewall would still be behind it after a restart,
+        so the other members need not wait for that restart.
         """
         return self.check.meaning.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

@@ -25,7 +25,10 @@ class UnobservedMembers:
 
     def __init__(self) -> None:
         self._stalled_before_start: set[str] = set()
-        """The members that other sidecars report as stalled, and that this one has not seen stall or work."""
+        """The members that other sidecars report as ``stalled``.
+
+        This sidecar has seen them neither hang nor work.
+        """
         self._not_following_at: dict[str, float] = {}
         """When each voter was last known not to follow the leader.
 
@@ -45,7 +48,7 @@ class UnobservedMembers:
         )
 
     def _may_be_stalled(self, inputs: CheckInput) -> set[str]:
-        """Return the members that stalled before this sidecar started, and so can look online to it."""
+        """Return the members that began to hang before this sidecar started, and so can look online to it."""
         members = inputs.state.members
         self._stalled_before_start = {
             peer
@@ -71,7 +74,7 @@ class UnobservedMembers:
 
 
 def _reported_stalls(state: ClusterState) -> Iterator[str]:
-    """Yield the members that other sidecars report as stalled, or as not proven to have recovered."""
+    """Yield the members that other sidecars report as ``stalled``, or as not proven to have recovered."""
     for received in state.reports.latest().values():
         unverified = ((row.check, row.peer) for row in received.assessment.unverified)
         yield from (peer for name, peer in (*received.report.checks, *unverified) if name in _STALLS)

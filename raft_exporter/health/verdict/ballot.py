@@ -50,10 +50,15 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
 
 
 def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
-    """Return whether a problem is about the reporter's own node, and the reporter has no source for it.
+    """Return whether a problem is about the reporter's own node, and the reporter lacks the data to judge it.
 
-    Normally, a sidecar reports that it can't tell when it loses the source of an open problem. But a sidecar
-    that has restarted, or runs version 0.4.0, does not know that it has lost this source. It only abstains.
+    A report has two lists of checks without a result. A check in ``cant_tell`` keeps its open problems open.
+    A check that is only in ``abstains`` normally does not: the sidecar merely has no data source for it.
+
+    A sidecar that loses the data source of an open problem normally lists the check in ``cant_tell``. But a
+    sidecar that has restarted, or runs version 0.4.0, does not know that it has lost the source, and lists
+    the check only in ``abstains``. This function finds that case, so that the problem does not count as
+    ended.
     """
     name, assessment = problem.check.name, received.assessment
     is_its_node = problem.check.subject is Subject.NODE and problem.peer == received.report.reporter
@@ -64,7 +69,7 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
     """Return whether the sender of ``received`` started too late to know the voter that a problem is about.
 
     ``failing`` is a report that has the problem. An autopilot removes a dead voter within seconds, so a
-    sidecar that starts later sees a complete cluster. Its vote must not count against the problem.
+    sidecar that starts later sees a complete cluster. That sidecar's vote must not count against the problem.
     """
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):

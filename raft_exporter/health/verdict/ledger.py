@@ -93,9 +93,10 @@ class Ledger:
         """Return the problems that no longer fire, although nothing shows that they have ended.
 
         ``agreed`` are the problems of the present vote. An open problem that does not fire there ends if its
-        subject is gone, or if a sidecar that would detect it reports that it does not exist. But
-        ``quorum_at_risk`` stays even then, if no sidecar can tell whether the problems of its voters have
-        ended.
+        subject is gone, or if a sidecar that would detect it reports that it does not exist.
+
+        ``quorum_at_risk`` stays despite such a report if no sidecar can tell whether the problems of its
+        voters have ended, because those voters may still be missing.
         """
         firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
@@ -115,8 +116,8 @@ class Ledger:
 
         Return those that began to fire, and those that ended.
 
-        ``cut_off_by`` names the check that explains why this sidecar can't judge the cluster. It is empty if
-        the sidecar can judge.
+        ``cut_off_by`` names the check that explains why this sidecar can't judge the cluster. The name is
+        empty if the sidecar can judge.
         """
         before = self.fired
         recorded = (self.resolved | before).values()
@@ -239,7 +240,7 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
     reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
     if any(lacks_node_source(received, problem) for received in reports):
         # Ignore ``resolved`` in the reports: version 0.4.0 reports a problem as resolved after it has only
-        # lost the source.
+        # lost the data source that showed the problem.
         return False
     return any(problem.key in received.assessment.resolved for received in reports)
 
@@ -268,7 +269,8 @@ def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapp
 def _may_outlast_reboot(problem: Problem, state: ClusterState, vote: Vote) -> bool:
     """Return whether a ticket about a host stays open, because that host may only be rebooting.
 
-    A fault such as a disk that fills up can outlast a reboot. So the ticket stays for the restart time.
+    A fault such as a disk that fills up can outlast a reboot. So the ticket stays open during
+    ``cluster.restart_time``, the grace period in which a stopped server may return.
     """
     check = problem.check
     if (
@@ -315,6 +317,6 @@ def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vot
 def _rests_on(problem: Problem, doubted: set[str]) -> bool:
     """Return whether a problem is ``quorum_at_risk``, and all voters that it names are ``doubted``.
 
-    Those are the voters with a fault of which no sidecar can tell whether it has ended.
+    A voter is in ``doubted`` if it had a fault, and no sidecar can tell whether that fault has ended.
     """
     return problem.check is QUORUM_AT_RISK and bool(problem.members) and doubted.issuperset(problem.members)

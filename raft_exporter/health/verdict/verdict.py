@@ -1,7 +1,7 @@
 """Concludes what the sidecars together know about their cluster.
 
 The verdict has the leader, the quorum, the problems, and whether writes work. :func:`judge` makes it from the
-vote and the ledger. It has only facts: ``alerts/notifications.py`` adds mutes and texts later.
+vote and the ledger. The verdict has only facts: ``alerts/notifications.py`` adds mutes and texts later.
 """
 
 from __future__ import annotations
@@ -212,8 +212,8 @@ def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bo
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
     if check.meaning.restart is Restart.FIRST and vote.follows_successor(problem.peer):
-        # The problem is about a leader that has been replaced. It only keeps firing for a moment after the
-        # failover.
+        # The problem is about a leader that has been replaced. The problem only keeps firing for a moment
+        # after the failover.
         return False
     if check.needs_one_sidecar:
         return True

@@ -171,8 +171,11 @@ class Vote:
     def is_proven_lost(self, peer: str) -> bool:
         """Return whether it is proven that no majority of the voters can be working with this voter.
 
-        It is proven if the voter's own sidecar reports it as down. Otherwise, each possible majority must
-        have a voter whose sidecar finds it lost, and its own sidecar must not contradict.
+        That is proven in two cases:
+
+        - The voter's own sidecar reports the voter as down.
+        - Each possible majority has a member whose sidecar finds the voter lost, and the voter's own sidecar
+          does not contradict.
 
         Only the leader has to connect to a voter. So the claim of a follower's sidecar counts only if that
         follower has no leader, or if the leader's sidecar makes the same claim.
@@ -216,8 +219,9 @@ class Vote:
     def problems(self, own: Mapping[Key, Problem], voters: Mapping[str, Voter]) -> Iterator[Problem]:
         """Yield each problem on which the sidecars agree, as firing or as pending.
 
-        A problem needs more sidecars for it than against it, or one sidecar if only one can detect it. It is
-        pending if it has enough votes only together with the sidecars at which it is still pending.
+        A problem needs more sidecars for it than against it, or one sidecar if only one can detect it. A
+        problem is pending if it has enough votes only together with the sidecars at which it is still
+        pending.
 
         ``own`` are the problems of this sidecar, which have more details than a report. ``voters`` are the
         sidecars' agreed view of each voter.
@@ -235,8 +239,8 @@ class Vote:
             awaits_proof = (
                 problem.check.meaning.claims_no_majority and pending[key] and not self.proves(sidecars)
             )
-            # A sidecar that finds the quorum lost does not report ``quorum_at_risk``. That must not count as
-            # a vote against ``quorum_at_risk``.
+            # A sidecar that finds the quorum lost does not report ``quorum_at_risk``. That omission must not
+            # count as a vote against ``quorum_at_risk``.
             sees_worse = without_quorum if problem.check is QUORUM_AT_RISK else set()
             if self._is_agreed(problem, sidecars, sees_worse) and not awaits_proof:
                 yield self._agreed(problem, Phase.FIRING, sidecars)
@@ -246,7 +250,7 @@ class Vote:
     def wait_of(self, problem: Problem) -> float:
         """Return the seconds for which a problem still waits for a restart before it notifies.
 
-        That is the shortest wait at any sidecar that has found the problem.
+        The result is the shortest wait at any sidecar that has found the problem.
         """
 
         def at(received: ReceivedReport) -> float:
@@ -311,8 +315,9 @@ class Vote:
         received, check = self.credible[reporter], problem.check
         if ballot(received, problem) is not Ballot.PASSING:
             return False
-        # A sidecar abstains from a check for which it has no source. But any sidecar can see a working
-        # majority, so it still contradicts the claim that there is none.
+        # A sidecar that has no data source for a check lists it in ``abstains``, and does not contradict its
+        # problems. The exception is a claim that no majority works, because any sidecar can see a working
+        # majority.
         if check.name in received.assessment.abstains and not check.meaning.claims_no_majority:
             return False
         # A server that is down hears no leader anyway, so its sidecar can't know that there is one.

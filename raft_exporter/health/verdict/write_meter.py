@@ -119,7 +119,9 @@ class WriteMeter:
         blocked = [since for since in (commits, call) if at - since >= _PAUSE]
         if own.detected.reason is Reason.MAIN_LOOP_SILENT:
             blocked.append(main_loop)
-        # A burst of writes also fills the queue, so the queue gets more time than ``_PAUSE``.
+        # Entries can wait in the state machine's queue because the state machine hangs, or only because of a
+        # burst of writes. So a queue that does not get shorter counts as blocked writes only after the wait
+        # of the check ``apply_stalled``, which is longer than ``_PAUSE``.
         if at - queue >= APPLY_STALLED.raise_after(state.thresholds):
             blocked.append(queue)
         if blocked:

@@ -59,6 +59,7 @@ def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | 
     # Voters at risk add no tolerance, but still help to commit. So the tolerance is negative only if the
     # quorum is lost.
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
-    # A voter with an unknown log may be behind. That matters only if the tolerance would be above 0.
+    # A voter with an unknown log may be behind. So the failure tolerance is unknown if it would be above 0
+    # with that voter.
     is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)

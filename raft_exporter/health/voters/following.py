@@ -85,10 +85,12 @@ def _is_missed_here(voter_input: VoterInput, member: Member) -> bool:
 def _returned_with_bad_certificate(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a member has restarted with a certificate that keeps it out of the cluster.
 
-    The member's state has been unknown since it stopped, and its own sidecar rejects its certificate. If the
-    certificate is invalid, the other servers reject it too. If it is only untrusted, the sidecar's settings
-    can be the cause. The certificate then counts as bad only if the leader's autopilot does not regard the
-    member as healthy.
+    That is so if the member's state has been ``unknown`` since it stopped, its own sidecar rejects its
+    certificate, and one of the following holds:
+
+    - The certificate is invalid. The other servers then reject it too.
+    - The certificate is only untrusted, and the leader's autopilot does not regard the member as healthy. The
+      autopilot is needed here because the sidecar's own settings can make a good certificate untrusted.
     """
     peer, last_seen_at = member.server.id, member.evidence.reported_at
     if member.detected.state is not State.UNKNOWN or not member.failed_since(last_seen_at - _OPINION_AGE):
@@ -112,8 +114,11 @@ def _has_just_returned(member: Member, now: float) -> bool:
 def _is_out_of_reach(voter_input: VoterInput, member: Member) -> bool:
     """Return whether this node, as the leader, can't reach a member that is not offline.
 
-    The member is asymmetric, or has been suspect for ``alone_after``. The second case is for a sidecar
-    without probes, where a member that answers no heartbeats stays suspect.
+    That is so in two cases:
+
+    - The member's state is ``asymmetric``: this node can't reach it, but another node can.
+    - The member's state has been ``suspect`` (silent, but not confirmed as failed) for ``alone_after``. This
+      case is for a sidecar without probes, where a member that answers no heartbeats stays ``suspect``.
     """
     is_silent = (
         member.detected.state is State.SUSPECT

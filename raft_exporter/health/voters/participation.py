@@ -85,7 +85,7 @@ def may_take_part(voter_input: VoterInput, member: Member) -> bool:
 
     There are two such cases:
 
-    - The member is recovering, and there is a leader.
+    - The member answers again after it was offline (state ``recovering``), and there is a leader.
     - The member is the leader and refuses connections, but its own sidecar does not confirm that. A leader
       opens its connections itself, and would step down without a majority.
     """

@@ -29,7 +29,7 @@ REJOIN_TIME: Final = 25.0
 _NOT_APPLYING: Final = 60.0
 """Seconds without an applied entry after which a state machine counts as hung, if entries wait for it.
 
-A working follower applies an entry within this time, even if its source reports that late.
+A working follower applies an entry within this time, even if its data source reports that late.
 """
 
 
@@ -54,7 +54,7 @@ class Absence(StrEnum):
     REPEATED = auto()
     """The voter keeps going offline."""
     FAILED = auto()
-    """The voter is offline, stalled or removed, has a full disk, or receives no entries."""
+    """The voter is ``offline``, ``stalled`` or removed, has a full disk, or receives no entries."""
     RECOVERING = auto()
     """The voter was offline, and has only just begun to answer again."""
     CATCHING_UP = auto()
@@ -277,9 +277,10 @@ def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: Mem
 
 
 def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absence | None:
-    """Return why a suspect voter was missing at the last update, or None if it was not missing.
+    """Return why a ``suspect`` voter was missing at the last update, or None if it was not missing.
 
-    A missing voter that becomes suspect has not returned, so the timer for its page must keep running.
+    The state ``suspect`` means that a failure is not confirmed yet. A missing voter that changes to that
+    state has not returned, so the timer for its page must keep running.
     """
     absence = faults.absent.get(peer)
     return Absence.CATCHING_UP if absence and peer in log.returning else absence

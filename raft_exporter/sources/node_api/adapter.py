@@ -219,7 +219,8 @@ class Adapter(ABC):
     exports: ClassVar[dict[str, Condition]] = {
         **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
         **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
-        # The heartbeat metrics also need a token, because the telemetry names the members by their ids.
+        # The heartbeat metrics need a token as well as the telemetry, because the telemetry names the members
+        # by their ids.
         "raft_peer_heartbeats_total": Condition.BOTH,
         "raft_peer_heartbeat_duration_seconds": Condition.BOTH,
         "raft_node_certificate_expiry_timestamp_seconds": Condition.ALWAYS,
@@ -279,7 +280,8 @@ class Adapter(ABC):
     def _find_own(self, servers: Sequence[Server], own_id: str | None, api_host: str) -> Server | None:
         """Return which of the ``servers`` is this node. If that is unclear, return None and tell ``doctor``.
 
-        It is the server with ``own_id``, else the one on the API's host, else the only one on this host.
+        This node is the server with ``own_id``, else the one on the API's host, else the only one on this
+        host.
         """
         hosts = {server: _host(server.address) for server in servers}
         # A loopback address matches on every host, so such servers are only the last choice.

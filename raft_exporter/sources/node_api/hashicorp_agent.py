@@ -376,7 +376,8 @@ class Agent(Adapter):
         if CONFIGURATION in self._refused:
             return None
         try:
-            # A restarted Consul server holds this request until it hears from a leader, for up to 7 s.
+            # Limit the wait to a share of the timeout, because a restarted Consul server holds this request
+            # until it hears from a leader, for up to 7 s.
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 found = await read(api, CONFIGURATION, _CONFIGURATION)
             members = configuration(CONFIGURATION, (member.server() for member in found.servers or ()))

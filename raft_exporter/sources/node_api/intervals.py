@@ -138,7 +138,7 @@ class Intervals:
         self._retry, self._timeouts = _RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
-        """Return the evidence from a new interval. It is empty if there is none, or if the request fails.
+        """Return the evidence from a new interval. The result is empty without one, or if the request fails.
 
         A busy server can take longer than one poll to answer. A later poll then uses that answer. Nothing is
         requested unless ``is_needed``. For example, the metrics are not needed while telemetry shows the main

@@ -60,7 +60,7 @@ class PrometheusTelemetry(Poller):
         self._system = next((each for each in SYSTEMS.values() if each.metrics_path == path), Adapter)
         """The adapter whose advice is shown if the scrape fails.
 
-        It is that of the system with this metrics path, or else the base class ``Adapter``.
+        The value is the adapter of the system with this metrics path, or else the base class ``Adapter``.
         """
         self._headers = headers
         self._seconds = interval

@@ -82,7 +82,7 @@ class Situation(Struct, frozen=True):
     servers: tuple[Server, ...] = ()
     """The members, from any source."""
     offline: frozenset[str] = frozenset()
-    """The members that are offline or asymmetric for this sidecar."""
+    """The members that are ``offline`` for this sidecar, or that only other nodes reach (``asymmetric``)."""
     reporting_leader: ReportingLeader | None = None
 
     @classmethod

@@ -95,7 +95,7 @@ class RqliteAdapter(Adapter):
         needs.REQUESTS: Condition.TOKEN,
     }
     exports = Adapter.exports | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
-    # rqlite's API hangs whenever its state machine does, so it can't report a stalled one.
+    # rqlite's API hangs whenever its state machine does, so it can't report a hung state machine.
     check_conditions = Adapter.check_conditions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
         APPLY_STALLED.name: Condition.NEVER,

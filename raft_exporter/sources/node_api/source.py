@@ -116,7 +116,7 @@ class NodeSource(Poller):
     async def probe_writes(self, probe: WriteProbe, leader: Callable[[], str]) -> None:
         """Run the write probe until cancelled, if the system has one. ``leader`` returns the node's leader.
 
-        It waits until the server has answered once. Otherwise, a wrong URL would look like an outage.
+        The probe waits until the server has answered once. Otherwise, a wrong URL would look like an outage.
         """
         await self._answered.wait()
         if request := class_of(self.kind).write_request:

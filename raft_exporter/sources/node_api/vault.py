@@ -411,6 +411,7 @@ class VaultAdapter(Adapter):
         if named is None:
             return None, is_from_api
         # A performance standby and a deposed node can mark themselves as the leader, although they follow.
+        # The leader then counts as unknown.
         is_wrong = named.node_id == own_id and (health.performance_standby or self._is_deposed)
         return None if is_wrong else named, False
 

@@ -448,9 +448,9 @@ class StateEntries:
     def last(self, entered: Mapping[Role, int]) -> Role | None:
         """Return the role that the node entered last, given the present counters. None if that is unknown.
 
-        That is the role of the only counter that exists, or of the only one that has increased. If a counter
-        has decreased or is missing, the process has restarted, or the oldest metrics have expired. If all
-        have expired, the role is unchanged.
+        The result is the role of the only counter that exists, or of the only one that has increased. If a
+        counter has decreased or is missing, the process has restarted, or the oldest metrics have expired. If
+        all have expired, the role is unchanged.
         """
         before, self._before = self._before, entered
         is_reset = any(entered.get(role, -1) < count for role, count in before.items())

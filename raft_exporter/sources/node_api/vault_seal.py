@@ -24,8 +24,8 @@ _KIND_PAUSE: Final = 30 * FULL_POLL_EVERY
 GAUGE_PAUSE: Final = 7
 """Polls between two requests for the metrics, while only a gauge there shows the seal's health.
 
-The server sets that gauge every 60 s. That is not a multiple of this pause, so the requests do not always
-fall at the same point of that cycle.
+The server sets that gauge every 60 s. That interval is not a multiple of this pause, so the requests do not
+always fall at the same point of that cycle.
 """
 _FAILURE_VALID: Final = 660
 """For how many polls a failed test of the seal counts without a newer result.
@@ -89,8 +89,8 @@ class Seal:
     def reset(self) -> None:
         """Forget the results, because the server is down or sealed.
 
-        A server that comes back has unsealed itself, so its seal works again. It can also run a different
-        version, so ``sys/seal-backend-status`` is tried again.
+        A server that comes back has unsealed itself, so its seal works again. The server can also run a
+        different version, so ``sys/seal-backend-status`` is tried again.
         """
         self._fails_for, self._has_backend_status, self._had_gauge = 0, True, False
 

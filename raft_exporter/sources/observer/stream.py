@@ -178,7 +178,8 @@ def status(message: Stats) -> NodeStatus:
         found,
         installing_snapshot=message.installing_snapshot,
         age=message.age_ms / 1000,
-        # With several Raft groups, the observer's sink drops the heartbeats that could be another group's.
+        # With several Raft groups, the observer's sink drops the heartbeats that could be another group's. So
+        # this status promises heartbeats only with a single group.
         heartbeats=(message.groups or 1) == 1,
         # Raft counts an entry as applied as soon as the FSM call begins. The sidecar counts a call that is
         # still running as one more pending batch.

@@ -1,7 +1,8 @@
 """A TCP connection to a member, with at most one unanswered request.
 
 The connection also shows whether the member's host is up while its process does not answer: the host's kernel
-still acknowledges the TCP keepalives. That separates a stalled member from an offline one.
+still acknowledges the TCP keepalives. These acknowledgements distinguish a ``stalled`` member, whose process
+hangs, from an ``offline`` one.
 """
 
 from __future__ import annotations

@@ -155,8 +155,8 @@ class RaftProber(Prober[Reply]):
         self.only_touches = False
         """Whether the prober resets each new connection before the server accepts it.
 
-        That tests only that the port is open. It is used with ``lacks_tls``, if the server would log each
-        connection that ends without a request.
+        Such a probe tests only that the port is open. This mode is used with ``lacks_tls``, if the server
+        would log each connection that ends without a request.
         """
         self.may_be_shared = False
         """The port may also serve another protocol, such as HTTP, whose server would wait for more bytes."""

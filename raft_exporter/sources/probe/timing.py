@@ -92,8 +92,8 @@ class Schedule:
 
     def due(self, began: float, now: float, timing: Timing) -> float:
         """Return when to begin the next probe. The last one began at ``began``."""
-        # Retry quickly after a first bad answer. A node that is stopping can accept a connection just before
-        # it closes its port.
+        # Retry quickly after the first probe with the outcome ``BAD_ANSWER``. A node that is stopping can
+        # accept a connection just before it closes its port.
         if self._bad_answers == 1:
             delay = timing.retry / 5
         elif self._refusals in {1, 2} or now - self._returned_at < _RETURN_TAKES * timing.interval:

@@ -1,8 +1,8 @@
 """The TLS probe for Vault and OpenBao: shows without credentials whether the process runs and serves Raft.
 
-Their cluster port accepts only members, so the sidecar can't send a Raft request. It sends a TLS ClientHello
-that offers Raft's protocol instead. Only a running process answers that with a TLS alert, and the alert's
-number shows whether it serves Raft (docs/development/hashicorp-raft.md).
+Their cluster port accepts only members, so the sidecar can't send a Raft request. The sidecar sends a TLS
+ClientHello that offers Raft's protocol instead. Only a running process answers that with a TLS alert, and the
+alert's number shows whether it serves Raft (docs/development/hashicorp-raft.md).
 """
 
 from __future__ import annotations

@@ -6,7 +6,7 @@ Each request is also evidence about the member's host, though not about its Raft
 - An invalid response proves the same, but only if neither a secret nor TLS authenticates the sidecars. With
   authentication, it may come from a different host that has taken over a dead member's address.
 - A refused connection always proves that the host is up. An attacker can use that only to make a dead member
-  look like a stalled process, which becomes offline too.
+  look like a hung process, which becomes offline too.
 """
 
 from __future__ import annotations
@@ -92,7 +92,9 @@ class ReportFetcher(FetchLoop):
         self._trust = trust
         self._authenticates = trust.authenticates(place.url)
         self._names_member = False
-        """Whether the signed request includes the member's id. It flips after each response with status 401.
+        """Whether the signed request includes the member's id.
+
+        This flag flips after each response with status 401.
 
         Some versions of the other sidecar require the id, and others reject it.
         """

@@ -34,7 +34,7 @@ _MAX_TEXT: Final = 256
 def header_for(state: ClusterState, peer: str, now: float) -> str:
     """Return the ``Raft-Member`` header, which tells the sidecar of ``peer`` which member it belongs to.
 
-    It is empty for a removed member, because a different server may run on its host by now.
+    The header is empty for a removed member, because a different server may run on its host by now.
     """
     member = state.members.get(peer)
     if member is None or member.removed:

@@ -99,8 +99,8 @@ def exchange_token(token: Secret | None) -> Secret | None:
 def prove_overrides(overrides: bytes, token: Secret) -> str:
     """Return the HMAC of the encoded overrides, keyed with the operators' token.
 
-    Versions that do not authenticate the whole report need this. It has no nonce, so it does not prove that
-    the overrides are recent.
+    Versions that do not authenticate the whole report need this. The HMAC has no nonce, so it does not prove
+    that the overrides are recent.
     """
     return _mac(token, _OVERRIDES, overrides)
 

@@ -171,7 +171,8 @@ class Telemetry:
         self._update_members()
         is_new = self.heard_at > self._reported_heard_at
         if is_new and self._reports_role():
-            # An election can be over between two updates, so the status alone would not show it.
+            # Report each change of the role before the status. An election can be over between two updates,
+            # so the status alone would not show it.
             for role, at in self._changes:
                 self._take(RoleChanged(role, age=max(now - at, 0.0)))
             self._take(self._status(now))

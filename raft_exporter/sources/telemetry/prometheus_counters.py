@@ -39,7 +39,7 @@ class Counters:
 
     def take(self, scrape: Scrape, at: float) -> None:
         """Evaluate the Raft metrics of one scrape of the server. ``at`` is when that scrape began."""
-        # A labelled series and its legacy series count the same heartbeats.
+        # A labelled series and its legacy series count the same heartbeats, so leave out the legacy series.
         self._legacy.update(each.legacy for each in scrape.heartbeats.values() if each.legacy is not None)
         heartbeats = {key: each for key, each in scrape.heartbeats.items() if key not in self._legacy}
         counts = {key: each.count for key, each in scrape.heartbeats.items()} | scrape.leader_heartbeats

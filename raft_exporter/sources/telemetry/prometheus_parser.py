@@ -179,7 +179,7 @@ def refusal(status: int, body: bytes) -> str | None:
     if status == 200:
         return None
     # Consul and Nomad answer 415 without a Prometheus sink, OpenBao 400. An OpenBao standby also answers 400
-    # if the token is not valid.
+    # if the token is not valid, so the body decides what a 400 means.
     if status == 415 or (status == 400 and b"prometheus is not enabled" in body[:1024]):
         return "disabled"
     if status in {401, 403} or (status == 400 and b"cannot forward local-only request" in body[:1024]):

@@ -45,7 +45,7 @@ _MAX_NAME: Final = 512
 That text can have a peer's id and a host name, each with up to 256 characters.
 """
 _FLUSH: Final = 0.25
-"""The longest time in seconds between two packets of the statsd sink. It flushes every 100 ms."""
+"""The longest time in seconds between two packets of the statsd sink. The sink flushes every 100 ms."""
 _MAX_DIFFERENCE: Final = 0.010
 """The most seconds by which the round trips in the two lines of one heartbeat may differ.
 
