@@ -14,7 +14,7 @@ _NO_SIDECAR = "no sidecar answers"
 
 
 def build() -> Dashboard:
-    """Build the dashboard. The effect, the past writes and the first problem fit on 1366 x 768 pixels."""
+    """Build the dashboard. The panels up to "Writes over time" fit on a screen of 1280 x 800 pixels."""
     begun = dashboard(
         "cluster",
         "One Raft cluster: its problems, failure tolerance, leader, writes, members and availability.",
@@ -22,10 +22,11 @@ def build() -> Dashboard:
     )
     for panel in (
         *(_effect(), _writes(), _tolerance(), _voters(), _leader()),
+        members.states_now(),
+        problems(Size(24, 5), one_cluster=True),
         availability.writes_over_time(),
-        problems(Size(24, 10), one_cluster=True),
-        _commits(),
         members.states_over_time(),
+        _commits(),
         members.overview(),
         members.roles_over_time(),
         members.connectivity(),
@@ -86,7 +87,7 @@ def _voters() -> Built:
             "As the best-informed sidecars count them. Unknown while any voter's state is unknown.",
             _NO_SIDECAR,
         ),
-        Size(4, 3),
+        Size(5, 3),
         f'label_join({both}, "text", " of ", "online", "voters") or on () {unknown}',
         name="text",
     )
@@ -103,7 +104,7 @@ def _leader() -> Built:
             "The leader with the highest term. Red: it is stalled or missing, so writes are blocked.",
             _NO_SIDECAR,
         ),
-        Size(6, 3),
+        Size(5, 3),
         f'label_join({leader}, "member", "", "member", "note") '
         f"or on (cluster) 0 * {label(none, 'member', 'none')} "
         f"or on () {states.NO_DATA} * {label('vector(1)', 'member', 'no data')}",

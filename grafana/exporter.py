@@ -98,7 +98,7 @@ def _sidecars() -> Built:
         keys=by_sidecar(promql.TARGETS),
         first=("Node", "Up"),
         sort_by="Up",
-        then_by="Node",
+        then_by=("Node",),
     )
     return tables.unlabelled(table)
 

@@ -111,7 +111,7 @@ def _table() -> Built:
         keys=named(_TARGETS),
         first=("Cluster", "Namespace", "Effect", "Writes", "Blocked for", "Failure tolerance"),
         sort_by="Writes",
-        then_by="Failure tolerance",
+        then_by=("Failure tolerance",),
     )
     return tables.unlabelled(_with_links(table))
 

@@ -16,6 +16,23 @@ _NO_SIDECAR = "no sidecar answers"
 _BY_MEMBER = "by (cluster, peer)"
 
 
+def states_now() -> Built:
+    """Show one tile for each member. The tiles share one row, however many members the cluster has."""
+    return panels.tiles(
+        Words(
+            "Members now",
+            "The worst state of each member that an informed sidecar detects. Survivor's view: each sidecar "
+            "that answers is cut off from the majority, so a lost member may still be running.",
+            _NO_SIDECAR,
+        ),
+        Size(24, 3),
+        f"({promql.STATE} or {states.NO_DATA} * {promql.MEMBERS})",
+        names=member(promql.MEMBERS),
+        name="member",
+        mappings=states.cluster_states(),
+    )
+
+
 def overview() -> Built:
     """Show one row for each member, the worst state first."""
     itself = f"{promql.REPORTED_ROLE} * {promql.SIDECAR} group_left (peer) {promql.ITSELF}"
@@ -55,7 +72,7 @@ def overview() -> Built:
         wrapped=("Problem",),
         first=("Member", "Role", "State", "Seal", "Problem"),
         sort_by="State",
-        then_by="Member",
+        then_by=("Member",),
         descending=("State",),
     )
     words = {check.name: check.name.removeprefix("peer_").replace("_", " ") for check in CHECKS}

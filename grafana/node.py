@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
-from grafana import panels, promql, states, tables
+from grafana import palette, panels, promql, states, tables
 from grafana.layout import NEEDS_TELEMETRY, collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
@@ -82,19 +82,26 @@ def build() -> Dashboard:
 
 def _nodes() -> Built:
     own_state = f"{promql.STATE_BY_SIDECAR} and on (cluster, job, instance, peer) {promql.ITSELF}"
-    isolated = f"{states.ISOLATED} * ({of('raft_node_isolated')} == 1)"
+    alone = f"({of('raft_node_isolated')} == 1)"
+    isolated = (
+        f"{states.ISOLATED} * {alone} and on (cluster) {promql.ANY_QUORUM} or {states.SURVIVOR} * {alone}"
+    )
+    answers = by_sidecar(f"{of('up')} and {SIDECAR} {promql.TARGETS}")
     sealed = by_sidecar(f"{of('raft_node_sealed')} >= 0")
     yes_no = states.yes_no(yes="yes", no="no")
+    # A missing leader is a problem of the cluster, so it does not mark the node as faulty.
+    has_leader = states.yes_no(yes="yes", no="no", bad=palette.DOUBTFUL)
     table = tables.rows(
         Words(
             "Nodes",
-            "Each node as its own sidecar sees it. Isolated: it reaches no majority of the voters. "
-            "Versions appear while they differ within a cluster.",
+            "Each node as its own sidecar sees it. Isolated: it is cut off from a majority that works. "
+            "Up, no quorum: it runs, but no sidecar sees a quorum, as after a power failure of the other "
+            "hosts. Versions appear while they differ within a cluster.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),
         Column(promql.SIDECAR_NAMES, ""),
-        Column(by_sidecar(f"{isolated} or {own_state}"), "State", mappings=states.own_states(), width=90),
+        Column(by_sidecar(f"{isolated} or {own_state}"), "State", mappings=states.own_states(), width=110),
         Column(f'count_values by (cluster, instance) ("sealed", {sealed})', ""),
         Column(
             by_sidecar(of("raft_node_main_loop_silence_seconds")),
@@ -103,13 +110,14 @@ def _nodes() -> Built:
             decimals=1,
             width=125,
         ),
-        Column(by_sidecar(of("raft_node_has_leader")), "Has leader", mappings=yes_no, width=90),
+        Column(by_sidecar(of("raft_node_has_leader")), "Has leader", mappings=has_leader, width=90),
         Column(by_sidecar(of("raft_node_in_configuration")), "Member", mappings=yes_no, width=80),
         Column(
             by_sidecar(of("raft_node_voter")), "Voter", texts=states.plain({"1": "yes", "0": "no"}), width=55
         ),
         Column(by_sidecar(of("raft_node_term")), "Term", width=55),
         Column(named(f"group by (cluster, instance, version) {promql.DIFFERENT_VERSIONS}"), ""),
+        Column(answers, "Sidecar", mappings=states.yes_no(yes="answers", no="no answer"), width=95),
         labels={
             "reporter": "Node",
             "instance": "",
@@ -119,10 +127,10 @@ def _nodes() -> Built:
             "version": "Version",
         },
         widths={"Node": tables.NAME_WIDTH, "Seal": 85, "Version": 90},
-        first=("Node", "Cluster", "Namespace", "State", "Seal"),
+        first=("Node", "Cluster", "Namespace", "Sidecar", "State", "Seal"),
         keys=by_sidecar(promql.TARGETS),
-        sort_by="State",
-        then_by="Node",
+        sort_by="Sidecar",
+        then_by=("State", "Node"),
         descending=("State",),
     )
     return tables.unlabelled(tables.coloured(table, "Seal", states.sealed()))

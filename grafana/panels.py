@@ -25,6 +25,7 @@ from grafana_foundation_sdk.cog.builder import Builder
 from grafana_foundation_sdk.models.common import (
     BigValueColorMode,
     BigValueGraphMode,
+    BigValueJustifyMode,
     BigValueTextMode,
     GraphDrawStyle,
     LegendDisplayMode,
@@ -33,8 +34,10 @@ from grafana_foundation_sdk.models.common import (
     StackingMode,
     TooltipDisplayMode,
     VisibilityMode,
+    VizOrientation,
 )
 from grafana_foundation_sdk.models.dashboard import (
+    DataTransformerConfig,
     DynamicConfigValue,
     FieldColorModeId,
     Panel,
@@ -42,6 +45,7 @@ from grafana_foundation_sdk.models.dashboard import (
     ThresholdsMode,
     ValueMapping,
 )
+from grafana_foundation_sdk.models.prometheus import PromQueryFormat
 
 from grafana import palette
 from grafana.variables import DATASOURCE
@@ -49,7 +53,9 @@ from grafana.variables import DATASOURCE
 Built: TypeAlias = Builder[Panel]
 _BARS: Final = 30
 _TEXT_SIZE: Final = 22
-"""Of all tiles, in pixels. Grafana's own choice differs between tiles, and breaks long names."""
+"""Of a single tile, in pixels. Grafana's own choice differs between tiles, and breaks long names."""
+_SMALL_TEXT_SIZE: Final = 16
+"""Of the tiles that share a panel. Each has two lines: its name and its value."""
 SECONDS: Final = "suffix:s"
 """The unit of axes that can reach minutes. Grafana's own unit shows 1,000 s as "16.7 mins"."""
 SAMPLES: Final = 90
@@ -148,6 +154,30 @@ def number(
         .text(common.VizTextDisplayOptions().value_size(_TEXT_SIZE))
         .reduce_options(common.ReduceDataOptions().calcs(["lastNotNull"]).values(False))
         .with_target(now(expression, "A", f"{{{{{name}}}}}" if name else words.title))
+    )
+
+
+def tiles(
+    words: Words, size: Size, values: str, *, names: str, name: str, mappings: list[ValueMapping]
+) -> stat.Panel:
+    """Show a tile for each series of ``values``, in the order of their names.
+
+    The query ``names`` has the same series with one more label, ``name``. A joined query would be too long.
+    """
+    panel = number(words, size, values, mappings=mappings).text_mode(BigValueTextMode.VALUE_AND_NAME)
+    queries = (now(values, "A", words.title), now(names, "B", name))
+    panel.targets([each.format(PromQueryFormat.TABLE) for each in queries])
+    for kind, options in (
+        ("merge", {}),
+        # Grafana names each tile after all text columns of its row.
+        ("filterFieldsByName", {"include": {"names": [name, "Value #A"]}}),
+        ("sortBy", {"sort": [{"field": name}]}),
+    ):
+        panel.with_transformation(DataTransformerConfig(id_val=kind, options=options))
+    panel.text(common.VizTextDisplayOptions().title_size(_SMALL_TEXT_SIZE).value_size(_SMALL_TEXT_SIZE))
+    panel.wide_layout(False).justify_mode(BigValueJustifyMode.CENTER)  # the value stands below its name
+    return panel.orientation(VizOrientation.VERTICAL).reduce_options(
+        common.ReduceDataOptions().calcs([]).values(True)
     )
 
 

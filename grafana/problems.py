@@ -170,7 +170,8 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
     )
     for heading in () if one_cluster else ("Cluster", "Namespace"):
         tables.with_texts(panel, heading, states.plain({".*": states.DASH}))
-    return _with_severity_and_runbook(panel)
+    # Raft / Cluster has little room, and its three columns explain themselves.
+    return _with_severity_and_runbook(panel.show_header(not one_cluster))
 
 
 def reported(description: str, *matchers: str) -> table.Panel:
@@ -204,5 +205,5 @@ def reported(description: str, *matchers: str) -> table.Panel:
 
 def _with_severity_and_runbook(panel: table.Panel) -> table.Panel:
     tables.coloured(panel, "Severity", states.coloured(_SEVERITIES))
-    tables.with_texts(panel, "Runbook", [*states.plain({_NO_SECTION: " "}), *states.always("open")])
+    tables.with_texts(panel, "Runbook", [*states.plain({_NO_SECTION: " "}), *states.always("runbook")])
     return tables.linked(panel, "Runbook", "Open the runbook", f"{RUNBOOK_LINK}#${{__value.raw}}")

@@ -203,6 +203,8 @@ _WRITES: Final = f"{of('raft_cluster_writes_possible')} >= 0"
 VOTERS: Final = verdict(_VOTERS)
 FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_TOLERANCE)})"
 """Voters that can fail before the quorum is lost. It is lost if all sidecars that answer are alone."""
+ANY_QUORUM: Final = f"raft_cluster_failure_tolerance{_ALL_SIDECARS} >= 0"
+"""The sidecars that see a quorum."""
 VOTERS_ONLINE: Final = verdict(f"{_ONLINE} >= 0")
 _LOWEST: Final = f"min_over_time({_TOLERANCE}[$__rate_interval])"
 LOWEST_FAILURE_TOLERANCE: Final = f"(-1 * {_ALL_ALONE} or {verdict(_LOWEST)})"

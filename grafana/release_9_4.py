@@ -1,8 +1,8 @@
 """Convert dashboards to JSON that Grafana 9.4 and later versions read.
 
 The SDK targets a later version and adds fields that 9.4 does not know. Schema version 37 is the newest that
-9.4 reads. Later versions migrate it. tests/grafana/test_release_9_4.py checks the fields. Only wrapped text
-and solid tiles need a later version.
+9.4 reads. Later versions migrate it. tests/grafana/test_release_9_4.py checks the fields. Only wrapped text,
+solid tiles and a tile's name above its value need a later version.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ SCHEMA_VERSION: Final = 37
 _LATER_OPTIONS: Final[dict[str, tuple[str, ...]]] = {
     "state-timeline": ("perPage",),
     "status-history": ("perPage",),
-    "stat": ("wideLayout", "showPercentChange", "percentChangeColorMode"),
+    "stat": ("showPercentChange", "percentChangeColorMode"),
     "table": ("cellHeight",),
 }
 _INNERMOST: Final = re.compile(r"\{\n(?:[^{}\[\]\n]*\n)+\}")
@@ -39,6 +39,8 @@ def document(dashboard: Dashboard) -> str:
         panel["id"] = number
         for name in _LATER_OPTIONS.get(panel["type"], ()):
             panel["options"].pop(name, None)
+        if panel["type"] == "stat" and panel["options"]["wideLayout"]:  # the default
+            del panel["options"]["wideLayout"]
     for variable in data["templating"]["list"]:
         for name in _LATER_IN_VARIABLES:
             variable.pop(name, None)

@@ -46,6 +46,8 @@ NO_DATA_TOLERANCE: Final = -1000
 """Replaces the failure tolerance if no sidecar has a verdict."""
 ISOLATED: Final = 7
 """Replaces the state of an isolated node, which is online for its own sidecar."""
+SURVIVOR: Final = 6.5
+"""Replaces ``ISOLATED`` if no sidecar sees a quorum. Then nothing shows that this node is the faulty one."""
 LOST_BY_SURVIVORS: Final = 9
 """Replaces the state if all sidecars are alone, and none reaches the member. If one does, it is 1 less."""
 UNKNOWN_WRITES: Final = 0.5
@@ -87,8 +89,10 @@ def cluster_states() -> list[ValueMapping]:
 
 
 def own_states() -> list[ValueMapping]:
-    """Show the number of a member state, or ``ISOLATED``, as text."""
-    return [*states(), *_by_number({"isolated": ISOLATED}, {"isolated": palette.BAD})]
+    """Show the number of a member state, ``ISOLATED`` or ``SURVIVOR`` as text."""
+    survivor = "up, no quorum"
+    numbers = {"isolated": ISOLATED, survivor: SURVIVOR}
+    return [*states(), *_by_number(numbers, {"isolated": palette.BAD, survivor: palette.GOOD})]
 
 
 def roles() -> list[ValueMapping]:

@@ -48,7 +48,7 @@ def rows(
     *columns: Column,
     labels: dict[str, str],
     sort_by: str,
-    then_by: str = "",
+    then_by: Sequence[str] = (),
     descending: Collection[str] = (),
     widths: Mapping[str, int] = MappingProxyType({}),
     wrapped: Collection[str] = (),
@@ -91,8 +91,7 @@ def rows(
     panel.sort_by(
         [
             common.TableSortByFieldState().display_name(each).desc(each in descending)
-            for each in (sort_by, then_by)
-            if each
+            for each in (sort_by, *then_by)
         ]
     )
     for place, column in enumerate(columns):

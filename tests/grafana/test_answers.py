@@ -3,11 +3,19 @@
 import json
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import pytest
 
-from grafana.states import ALL_ONLINE, ISOLATED, LOST_BY_SURVIVORS, NO_DATA, STATE_NUMBERS, UNKNOWN_WRITES
+from grafana.states import (
+    ALL_ONLINE,
+    ISOLATED,
+    LOST_BY_SURVIVORS,
+    NO_DATA,
+    STATE_NUMBERS,
+    SURVIVOR,
+    UNKNOWN_WRITES,
+)
 from lab.programs import find
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.promtool import Answer, evaluate
@@ -439,6 +447,49 @@ def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):
 def test_an_isolated_node_is_not_online_in_its_own_row(ask):
     states = ask(Cluster("orders", CUT_OFF, isolated=("n1",)), dashboard="raft-node", panel="Nodes", ref="B")
     assert by("instance", states) == {"n1:19641": ISOLATED, "n2:19641": 1, "n3:19641": 1}
+
+
+def after_power_failure():
+    """Return a cluster in which only n1 has had power for the last minute."""
+    cluster = Cluster("orders", {"n1": CUT_OFF["n1"]}, isolated=("n1",))
+    ended = {
+        name: "1x48 0" if name.startswith("up{") else f"{value}x48 stale _"
+        for name, value in cluster.series().items()
+        if 'instance="n1:' not in name
+    }
+    return replace(cluster, values=ended)
+
+
+def test_the_survivor_of_a_power_failure_is_not_the_faulty_node(ask):
+    nodes = {"dashboard": "raft-node", "panel": "Nodes"}
+    assert by("instance", ask(after_power_failure(), **nodes, ref="B"))["n1:19641"] == SURVIVOR
+    answering = by("instance", ask(after_power_failure(), **nodes, ref="J"))
+    assert answering == {"n1:19641": 1, "n2:19641": 0, "n3:19641": 0}
+
+
+def test_an_isolated_node_is_no_survivor_if_only_its_sidecar_is_selected(ask):
+    cluster = Cluster("orders", CUT_OFF, isolated=("n1",))
+    states = ask(cluster, dashboard="raft-node", panel="Nodes", ref="B", instance="n1:19641")
+    assert by("instance", states) == {"n1:19641": ISOLATED}
+
+
+@pytest.mark.parametrize(
+    ("cluster", "at", "expected"),
+    [
+        pytest.param(Cluster("orders"), ALIVE, (1, 1, 1), id="healthy"),
+        pytest.param(Cluster("orders", KILLED), ALIVE, (STATE_NUMBERS["offline"], 1, 1), id="killed"),
+        pytest.param(
+            after_power_failure(), ALIVE, (LOST_BY_SURVIVORS - 1, *[LOST_BY_SURVIVORS] * 2), id="power"
+        ),
+        pytest.param(Cluster("orders"), "8m", (NO_DATA,) * 3, id="no sidecar answers"),
+    ],
+)
+def test_each_member_has_one_tile(ask, cluster, at, expected):
+    tiles = {"dashboard": "raft-cluster", "panel": "Members now", "at": at}
+    assert [(each.labels["peer"], each.value) for each in ask(cluster, **tiles)] == list(
+        zip(MEMBERS, expected, strict=True)
+    )
+    assert tuple(by("member", ask(cluster, **tiles, ref="B"))) == MEMBERS
 
 
 def test_the_worst_known_state_is_shown(ask):

@@ -140,5 +140,5 @@ def test_coloured_values_have_a_text():
                 assert panel["options"]["legend"]["showLegend"]
             if panel["type"] == "stat":
                 assert panel["options"]["colorMode"] != "background", "a gradient has too little contrast"
-                assert panel["options"]["textMode"] in {"value", "name"}
+                assert panel["options"]["textMode"] in {"value", "name", "value_and_name"}
             assert all(result.get("text") != "" for result in results(panel))

@@ -26,7 +26,12 @@ UNITS = {
     "suffix:s ago",
 }
 """Units that the dashboards use."""
-OF_ALL_SIDECARS = {"raft_cluster_witness", "raft_up", "raft_node_version_info"}
+OF_ALL_SIDECARS = {
+    "raft_cluster_witness",
+    "raft_cluster_failure_tolerance",
+    "raft_up",
+    "raft_node_version_info",
+}
 
 
 def variables(dashboard, kind):

@@ -8,6 +8,8 @@ from grafana.problems import OF_PROMETHEUS
 from tests.grafana.queries import ROOT, load, names, panels
 
 WIDTH = 24
+FIRST_SCREEN = 16
+"""Rows of 38 pixels that fit into a window of 1280 x 800, below Grafana's bars and the variables."""
 
 
 def headings():
@@ -133,8 +135,23 @@ def test_axes_are_linear(dashboard):
 
 
 def test_all_tiles_have_the_same_text_size(dashboard):
-    sizes = {panel["options"]["text"]["valueSize"] for panel in panels(dashboard) if panel["type"] == "stat"}
-    assert len(sizes) <= 1
+    options = [panel["options"] for panel in panels(dashboard) if panel["type"] == "stat"]
+    assert len({each["text"]["valueSize"] for each in options if not each["reduceOptions"]["values"]}) <= 1
+
+
+def test_the_first_screen_of_a_cluster_has_the_effect_the_writes_the_members_and_the_problems():
+    places = {panel["title"]: panel["gridPos"] for panel in panels(load("raft-cluster"))}
+    visible = {title for title, place in places.items() if place["y"] + place["h"] <= FIRST_SCREEN}
+    assert visible >= {"Effect", "Writes", "Members now", "Problems", "Writes over time"}
+
+
+def test_the_tiles_of_the_members_have_their_names_and_stay_in_order():
+    (tiles,) = [panel for panel in panels(load("raft-cluster")) if panel["title"] == "Members now"]
+    assert {each["id"]: each["options"] for each in tiles["transformations"]} == {
+        "merge": {},
+        "filterFieldsByName": {"include": {"names": ["member", "Value #A"]}},
+        "sortBy": {"sort": [{"field": "member"}]},
+    }
 
 
 def test_state_panels_limit_their_samples(dashboard):

@@ -4,7 +4,7 @@ The lists in this module follow Grafana's sources at version 9.4 (github.com/gra
 ``docs/sources/developers/kinds/composable/*panelcfg/schema-reference.md`` for timeseries, stat, state
 timeline and status history, ``packages/grafana-schema/src/schema/table.cue`` for table cells,
 ``kinds/dashboard/dashboard_kind.cue`` for all other parts.
-The lists do not contain later fields, such as ``perPage`` or ``wideLayout``.
+The lists contain no later fields, such as ``perPage``, unless a comment says so.
 """
 
 from tests.grafana.queries import panels
@@ -18,6 +18,7 @@ OPTIONS = {
     "timeseries": {"legend", "tooltip", "timezone"},
     "stat": {
         *("colorMode", "graphMode", "justifyMode", "textMode", "orientation", "reduceOptions", "text"),
+        "wideLayout",  # 9.4 ignores it, and puts the name of a tile beside its value
     },
     "state-timeline": {
         *("legend", "tooltip", "timezone", "showValue", "rowHeight", "mergeValues", "alignValue"),
@@ -78,6 +79,8 @@ ANNOTATION = {
 }
 TRANSFORMATIONS = {
     "merge": set(),
+    "filterFieldsByName": {"include"},
+    "sortBy": {"sort"},
     "organize": {"excludeByName", "indexByName", "renameByName"},
     "groupingToMatrix": {"rowField", "columnField", "valueField", "emptyValue"},
 }
