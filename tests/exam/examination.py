@@ -34,6 +34,8 @@ class Examination:
 
     has_disturbances = True
     """During a fault, sidecars and hosts also fail, and the operator takes the risks that are allowed."""
+    recurring_fault_lasts = 240.0
+    """Seconds for which a step repeats a short fault, such as the pause of a leader."""
 
     def __init__(self, cluster, writer, monitor, history, timeline):
         self.cluster, self.writer, self.monitor = cluster, writer, monitor

@@ -18,6 +18,7 @@ from lab.faults import (
     raft_ports_cut,
     sealed,
     throttled,
+    together,
     token_expiring,
     token_revoked,
 )
@@ -273,6 +274,12 @@ def keep_leader_active(exam):
 def kill_majority(exam):
     servers = a_majority(exam)
     suffer(exam, f"kill {names(servers)}", killed(*servers), servers, _START, raises=["quorum_lost"])
+
+
+def power_off_majority(exam):
+    servers = a_majority(exam)
+    fault = together(*(powered_off(exam.cluster, each) for each in servers))
+    suffer(exam, f"power off {names(servers)}", fault, servers, _START)
 
 
 def expire_token(exam):

@@ -95,7 +95,7 @@ def leaders_pause(exam):
     cluster, began = exam.cluster, time.time()
     exam.say(f"each leader works for {_WORKS:g} s, and pauses for {_PAUSES:g} s")
     with exam.away(*cluster.servers):
-        while time.time() < began + 240:
+        while time.time() < began + exam.recurring_fault_lasts:
             with frozen(cluster.leader()):
                 time.sleep(_PAUSES)
             resumed = time.time()

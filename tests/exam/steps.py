@@ -94,6 +94,7 @@ STEPS = {
     "follower-killed": Kind(_follower(faults.kill)),
     "leader-killed": Kind(_leader(faults.kill)),
     "majority-killed": Kind(faults.kill_majority),
+    "majority-powered-off": Kind(faults.power_off_majority),
     "follower-frozen": Kind(_follower(faults.freeze)),
     "leader-frozen": Kind(_leader(faults.freeze)),
     "power-off": Kind(_any(faults.power_off)),

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import click
 import msgspec
+from msgspec.structs import replace
 
 from lab.programs import ENDS_WITH_PARENT
 from tests.exam.other_rules import score
@@ -15,11 +16,11 @@ from tests.exam.other_rules.trial import RESTART_TIME, RESULT
 from tests.exam.shapes import usual
 
 
-def _result(system, step, published, home):
+def _result(system, shape, step, published, home):
     """Run a step, unless it has logs already. Return None if it has no result."""
     if not home.exists():
         options = [f"--system={system}", f"--steps={step}", f"--against={published}", f"--logs={home}"]
-        options += [f"--restart-time={RESTART_TIME}", f"--shape={usual(system)}"]
+        options += [f"--restart-time={RESTART_TIME}", f"--shape={shape}"]
         command = [*ENDS_WITH_PARENT, sys.executable, "-m", "tests.exam", *options]
         code = subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode
         click.echo(f"{step}: the examination ends with exit code {code}", err=True)
@@ -48,10 +49,14 @@ def _print_table(titles, *rows):
     help="A step that has logs here is not repeated.",
 )
 @click.option("--jobs", type=click.IntRange(1), default=1, show_default=True, help="Steps at the same time.")
-def main(*, system, published, logs, jobs):
-    steps = (*INCIDENTS[system], *ROUTINE)
+@click.option("--step", "chosen", multiple=True, help="Run only this step. Can be repeated.")
+@click.option("--write-probe", is_flag=True, help="Give the sidecars the write probe.")
+def main(*, system, published, logs, jobs, chosen, write_probe):
+    steps = chosen or (*INCIDENTS[system], *ROUTINE)
+    shape = replace(usual(system), write_probe=write_probe)
+    home = logs / (f"{system}-write-probe" if write_probe else system)
     with ThreadPoolExecutor(jobs) as threads:
-        found = threads.map(lambda step: _result(system, step, published, logs / system / step), steps)
+        found = threads.map(lambda step: _result(system, shape, step, published, home / step), steps)
         results = score.without_standing([each for each in found if each])
     if results:
         _print_table(*score.details(results))

@@ -20,6 +20,7 @@ class Trial(Examination):
     """Each fault lasts equally long, whichever rules page, and nothing else happens meanwhile."""
 
     has_disturbances = False
+    recurring_fault_lasts = _FAULT_LASTS
 
     def _fault(self):
         """Return the span in which pages count. It begins when the step impairs a server."""
