@@ -197,7 +197,7 @@ packages: archive build/nfpm ## Make the archive, and a .deb and an .rpm from it
 generate: rules dashboards docs ## Write the generated rules, dashboards and pages of the docs
 
 .PHONY: docs
-docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document
+docs: setup ## Generate the reference pages, the table of rules and the OpenAPI document, and embed the samples
 	mkdir -p build
 	$(PYTHON_BIN) -m generators.reference.metrics > build/metrics.md
 	$(PYTHON_BIN) -m generators.reference.metrics --for-rules > build/rule-metrics.md
@@ -210,6 +210,7 @@ docs: setup ## Generate the reference pages, the table of rules and the OpenAPI 
 	$(PYTHON_BIN) -m generators.reference.rules_table
 	$(PYTHON_BIN) -m generators.reference.alerts_table
 	$(PYTHON_BIN) -m generators.reference.checks_table
+	$(PYTHON_BIN) -m generators.samples
 
 .PHONY: rules
 rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes
@@ -223,8 +224,8 @@ dashboards: setup ## Generate the Grafana dashboards in grafana/dashboards from 
 	$(PYTHON_BIN) -m grafana
 
 .PHONY: pictures
-pictures: $(call with,alerting browser) build/raftnode ## Make the README's pictures in docs/pictures from a real incident (eight minutes)
-	$(PYTHON_BIN) -m generators.pictures
+pictures: $(SECURED) $(call with,browser systemd) ## Renew the manual's pictures and samples from a real incident (root, 15 minutes): GRAFANA=/usr/share/grafana/public
+	$(PYTHON_BIN) -m generators.pictures $(if $(GRAFANA),--grafana "$(GRAFANA)") $(if $(LOGS),--logs "$(LOGS)")
 
 .PHONY: clean
 clean: ## Remove what was built and cached, but for .venv

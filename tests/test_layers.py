@@ -166,7 +166,7 @@ def test_all_imported_packages_are_dependencies_or_in_the_standard_library() -> 
 
 def test_make_docs_imports_no_tests():
     recipe = re.search(r"^docs:.*\n((?:\t.*\n)+)", (ROOT / "Makefile").read_text(), re.MULTILINE)[1]
-    assert set(re.findall(r" -m (\w+\.\w+)", recipe)) == {"generators.reference"}
+    assert set(re.findall(r" -m (\w+\.\w+)", recipe)) == {"generators.reference", "generators.samples"}
     files = (ROOT / "generators/reference").rglob("*.py")
     found = {module.split(".")[0] for path in files for module in imports(path)}
     assert {name for name in found if (ROOT / name).is_dir()} <= {"raft_exporter", "generators"}

@@ -1,4 +1,4 @@
-"""The pictures of the README exist, and incidents are drawn correctly."""
+"""The pictures of the manual exist, and incidents are drawn correctly."""
 
 import re
 import struct
@@ -8,8 +8,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from generators.pictures.__main__ import FOLDER, FRAMES, STYLES
+from generators.pictures.__main__ import FOLDER, FRAMES, STYLES, refuse_private
 from generators.pictures.camera import camera
+from generators.pictures.console import plain
+from generators.pictures.dashboards import PICTURES
+from generators.pictures.grafana_queries import frame, interpolated
 from generators.pictures.incident import (
     AlertRow,
     Event,
@@ -18,6 +21,7 @@ from generators.pictures.incident import (
     Row,
     Span,
     alert_rows,
+    message,
     notices_of,
     row,
     spans,
@@ -26,6 +30,7 @@ from generators.pictures.timeline import WIDTH, Scale, clock, document, label, l
 from lab.programs import find
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
+from raft_exporter.runtime.errors import DemoError
 
 README = (Path(__file__).resolve().parents[1] / "README.md").read_text()
 SVG = "{http://www.w3.org/2000/svg}"
@@ -109,7 +114,7 @@ def texts(drawn, kind):
     return [each.text for each in elements(drawn, "text", kind)]
 
 
-@pytest.mark.parametrize("name", FRAMES)
+@pytest.mark.parametrize("name", ["page", "alerts"])
 def test_the_readme_shows_a_light_and_a_dark_picture_of_the_declared_width(name):
     shown = re.search(
         rf'<picture>\s*<source media="\(prefers-color-scheme: dark\)" '
@@ -129,9 +134,42 @@ def test_the_readme_shows_a_light_and_a_dark_picture_of_the_declared_width(name)
 def test_the_folder_has_only_the_pictures_of_the_docs_and_none_is_large():
     pictures = sorted(FOLDER.iterdir())
     frames = {f"{name}{dark}.png" for name in FRAMES for dark in ("", "-dark")}
-    dashboards = {f"dashboard-{name}.png" for name in ("cluster", "fleet", "node", "exporter")}
+    dashboards = {f"{name}.png" for name in PICTURES}
     assert {each.name for each in pictures} == frames | dashboards
     assert [each.name for each in pictures if each.stat().st_size >= 250_000] == []
+
+
+def test_a_sample_has_no_colours_and_no_trailing_spaces():
+    assert plain("\x1b[1;31mn1\x1b[0m  online  \r\n\r\n  n2\r\n\r\n") == "n1  online\n\n  n2\n"
+
+
+def test_a_sample_with_a_secret_is_refused_without_showing_the_secret(tmp_path):
+    (tmp_path / "setup.txt").write_text("token: s.123\n")
+    refuse_private(tmp_path, ["s.456"])
+    with pytest.raises(DemoError, match=r"^sample setup: \D+$"):
+        refuse_private(tmp_path, ["s.456", "s.123"])
+
+
+@pytest.mark.parametrize(
+    ("status", "shown"), [("firing", "summary:       Down."), ("resolved", "resolution:    Up.")]
+)
+def test_a_notification_shows_the_texts_for_its_status(status, shown):
+    alert = NotifiedAlert(status, {"alertname": "A"}, {"summary": "Down.", "resolution": "Up."})
+    assert message(Notification("pager", status, "g", (alert,))) == f"pager: A ({status})\n{shown}\n"
+
+
+def test_a_query_gets_the_intervals_of_grafana():
+    assert interpolated("a[$__range:$__interval] b[$__rate_interval]", 600, 15) == "a[600s:15s] b[60s]"
+
+
+def test_a_frame_has_its_legend_and_marks_values_that_json_lacks():
+    series = {"metric": {"member": "n1"}, "values": [[1, "2"], [2, "NaN"], [3, "-Inf"]]}
+    made = frame({"refId": "A", "legendFormat": "{{member}} leads"}, series, 15)
+    assert made["schema"]["fields"][1]["config"] == {"displayNameFromDS": "n1 leads"}
+    assert made["data"] == {
+        "values": [[1000, 2000, 3000], [2, None, None]],
+        "entities": [None, {"NaN": [1], "NegInf": [2]}],
+    }
 
 
 def test_consecutive_samples_are_one_span():

@@ -1,1 +1,1 @@
-"""Creates the pictures of the README from a real incident."""
+"""Creates the pictures and the command samples of the manual from a real incident."""

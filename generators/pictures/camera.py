@@ -44,6 +44,13 @@ class Camera:
             page.screenshot(path=self._folder / f"{name}{suffix}.png", full_page=True)
             page.close()
 
+    def take_screen(self, name: str, size: tuple[int, int], show: Callable[[Page], object]) -> None:
+        """Save only NAME.png, with what a window of this width and height shows without scrolling."""
+        page = self._browser.new_page(viewport={"width": size[0], "height": size[1]}, locale="en-US")
+        show(page)
+        page.screenshot(path=self._folder / f"{name}.png")
+        page.close()
+
 
 @contextlib.contextmanager
 def camera(folder: Path) -> Iterator[Camera]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, Literal
 
@@ -12,6 +13,8 @@ from raft_exporter.demo.receiver import Notification
 
 STEP: Final = 1.0
 """The resolution of the queries in seconds."""
+_WIDTH: Final = 110
+"""Of the text of a notification, in characters."""
 
 Series = Sequence[tuple[Mapping[str, str], Sequence[float]]]
 """The labels of each series of a vector, and the Unix times of its samples."""
@@ -59,8 +62,9 @@ class Event(Struct, frozen=True):
 
 
 class Incident(Struct, frozen=True):
-    """An incident from ``start`` to ``end``, with the fault of ``node`` at 0.
+    """An incident from ``start`` to ``end``, with the first fault at 0.
 
+    ``reports`` has the state of each member as the sidecar of ``node`` sees it.
     ``scraped`` is the scrape interval.
     """
 
@@ -107,7 +111,7 @@ def alert_rows(series: Series, since: float, rules: Iterable[str]) -> tuple[Aler
     }
     found: dict[tuple[str, str, str], list[Span]] = {}
     for labels, times in series:
-        key = (labels["alertname"], labels.get("peer", ""), labels["severity"])
+        key = (labels["alertname"], _member(labels), labels["severity"])
         found.setdefault(key, []).extend(spans(times, since, labels["alertstate"]))
     rows = [
         AlertRow(name, _waiting_time(known[name], of), _in_order(of), member=member, severity=severity)
@@ -122,7 +126,7 @@ def notices_of(notifications: Iterable[Notification], since: float) -> tuple[Not
     before: dict[tuple[str, str, str], str] = {}
     for each in notifications:
         for alert in each.alerts:
-            member = alert.labels.get("peer", "")
+            member = _member(alert.labels)
             key = (each.receiver, alert.name, member)
             was, before[key] = before.get(key, "resolved"), alert.status
             if alert.status != was:
@@ -132,6 +136,27 @@ def notices_of(notifications: Iterable[Notification], since: float) -> tuple[Not
                 ).strip()
                 notices.append(Notice(each.at - since, each.receiver, alert.name, member, status, text))
     return tuple(sorted(notices, key=lambda each: each.at))
+
+
+def message(notification: Notification) -> str:
+    """Return the texts of a notification, below a line with its receiver, status and alert."""
+    lines = []
+    for alert in notification.alerts:
+        shown = (
+            ("summary", "description", "runbook_url", "dashboard_url")
+            if alert.status == "firing"
+            else ("resolution",)
+        )
+        lines.append(f"{notification.receiver}: {alert.name} ({alert.status})")
+        for name in filter(alert.annotations.get, shown):
+            text = f"{name + ':':15}{alert.annotations[name]}"
+            lines += textwrap.wrap(text, _WIDTH, subsequent_indent=" " * 15, break_on_hyphens=False)
+    return "".join(f"{line}\n" for line in lines)
+
+
+def _member(labels: Mapping[str, str]) -> str:
+    """Return the name of an alert's member. On Vault, the label ``peer`` is a UUID."""
+    return labels.get("name") or labels.get("peer", "")
 
 
 def _waiting_time(rule: Mapping[str, str], found: Iterable[Span]) -> str:

@@ -1,111 +1,105 @@
-"""Runs the incident: one of three nodes is killed and restarted, with the shipped rules."""
+"""Runs the incident of docs/incident.md: n3's server dies, n2 loses power, and the operator repairs both."""
 
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Sequence
-from pathlib import Path
+from collections.abc import Callable
 from typing import Final
 
-from generators.pictures.incident import (
-    STEP,
-    AlertRow,
-    Event,
-    Incident,
-    Notice,
-    Row,
-    alert_rows,
-    notices_of,
-    row,
-)
-from lab.monitoring import Alerting, Monitoring
-from lab.raftnodes.cluster import Cluster, Settings
-from raft_exporter.demo.cluster import SidecarProcess, until
-from raft_exporter.demo.writer import Writer
-from raft_exporter.runtime.packaged_files import rule_texts
+from msgspec import Struct
 
-_CLUSTER: Final = "orders"
-_SIZE: Final = 3
-_SCRAPES: Final = "5s"
-"""The scrape interval in the README."""
-_TOLERANCE: Final = "min by (cluster) (raft_cluster_failure_tolerance)"
-_MARGIN_SECONDS: Final = 45.0
-"""Seconds that the picture shows before the fault and after the end."""
-_DOWN_FOR: Final = 120.0
-"""Seconds from the fault until the node is restarted."""
+from generators.pictures.console import typed
+from generators.pictures.incident import message, notices_of
+from generators.pictures.site import Keep, Site
+from lab.guide import GUIDE
+from lab.waiting import require
+from raft_exporter.demo.receiver import Notification
+from raft_exporter.runtime.errors import DemoError
+
+MARGIN: Final = 60.0
+"""Seconds of a healthy cluster before the first fault."""
+_SETTLES: Final = 2.0 * GUIDE.scrape_interval
+"""Seconds after which the dashboards show a new state."""
 _TIMEOUT: Final = 600.0
-_POLL_INTERVAL: Final = 1.0
+"""Seconds. It is longer than the restart time."""
 
 
-def play(home: Path, look: Callable[[SidecarProcess], None]) -> Incident:
-    """Kill a follower, restart it, and wait until all alerts have resolved.
+class Moments(Struct, frozen=True):
+    """The Unix times of the incident. Each is the end of the phase before it."""
 
-    ``look`` is called with the leader's sidecar after the first notification. DemoError if a step takes too
-    long, or if Prometheus or Alertmanager are not installed.
+    kill: float
+    power_cut: float
+    start: float
+    power_on: float
+    end: float
+
+
+def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
+    """Cause both faults, follow the advice of the notifications, and wait until all alerts have resolved.
+
+    ``look`` gets the name of a picture and the URL of a status page. DemoError if a step takes too long, or
+    if the cluster does not do what docs/incident.md describes.
     """
-    cluster = Cluster(home, _SIZE, Settings(store="bolt", name=_CLUSTER))
-    monitoring = Alerting(home, {_CLUSTER: cluster.targets}, interval=_SCRAPES)
-    with monitoring, cluster, Writer(list(cluster.nodes.values())):
-        _wait("a healthy cluster", lambda: monitoring.sees_whole(_CLUSTER))
-        time.sleep(_MARGIN_SECONDS)
-        leader, node = cluster.leader(), cluster.followers()[-1]
-        since = time.time()
-        node.kill()
-        _wait("a notification", lambda: bool(monitoring.notifications))
-        look(cluster.sidecars[leader.id])
-        time.sleep(max(since + _DOWN_FOR - time.time(), 0))
-        back = time.time() - since
-        node.start()
-        _wait("all alerts to resolve", lambda: _all_resolved(notices_of(monitoring.notifications, since)))
-        time.sleep(_MARGIN_SECONDS)
-        alerts, tolerance, reports = _query_results(monitoring, cluster, node.id, since)
-        return Incident(
-            title=f"One of three nodes is killed, and restarted {_DOWN_FOR / 60:g} minutes later",
-            node=node.id,
-            scraped=_SCRAPES,
-            start=-_MARGIN_SECONDS,
-            end=time.time() - since,
-            events=(Event(0.0, f"kill -9 of {node.id}"), Event(back, f"{node.id} is restarted")),
-            tolerance=tolerance,
-            reports=reports,
-            alerts=alerts,
-            notices=notices_of(monitoring.notifications, since),
-        )
+    n1, n2, n3 = site.hosts
+    status_page = f"http://{n1.address}:19641"
+
+    time.sleep(MARGIN)
+    if site.vault.leader().name != n1.name:
+        raise DemoError("expected that n1 is the leader, but the cluster has held an election")
+    keep("status", typed(n1, "raft-exporter status"))
+    keep("safe-to-restart", typed(n1, "raft-exporter safe-to-restart n2"))
+
+    kill = time.time()
+    n3.run("systemctl kill --signal KILL vault")
+    time.sleep(_SETTLES)
+    keep("incident-waiting", typed(n1, "raft-exporter health", exit_code=None))
+    keep("incident-page-at-risk", message(_page(site, "RaftQuorumAtRisk")))
+    look("page", status_page)
+    keep("incident-doctor", site.with_usual_paths(typed(n3, "raft-exporter doctor", exit_code=None)))
+    keep("safe-to-restart-no", typed(n1, "raft-exporter safe-to-restart n2", exit_code=1))
+    time.sleep(_SETTLES)
+
+    power_cut = time.time()
+    n2.power_off()
+    keep("incident-page-outage", message(_page(site, "RaftQuorumLost")))
+    time.sleep(_SETTLES)
+    look("page-outage", status_page)
+    keep("incident-recovery-plan", typed(n1, "raft-exporter recovery-plan", exit_code=None))
+    keep("recovery-plan", typed(n1, "raft-exporter recovery-plan n2 n3", exit_code=None))
+
+    start = time.time()
+    n3.run("systemctl start vault")
+    site.vault.unseal([site.vault.nodes[n3.name]])
+    require("writes work again", lambda: site.vault.nodes[n1.name].put("key", "value"))
+    time.sleep(_SETTLES)
+    keep("incident-writes-again", typed(n1, "raft-exporter health", exit_code=None))
+
+    power_on = time.time()
+    n2.power_on()
+    site.vault.unseal([site.vault.nodes[n2.name]])
+    require("all alerts resolve", lambda: _all_resolved(site, kill), seconds=_TIMEOUT)
+    keep("incident-resolved", "\n".join(message(each) for each in _since(site, start)))
+    time.sleep(_SETTLES)
+    keep("incident-bundle", typed(n1, "raft-exporter bundle --to incident.tar.gz"))
+    keep("report", typed(n1, "raft-exporter report incident.tar.gz"))
+    return Moments(kill, power_cut, start, power_on, time.time())
 
 
-def _query_results(
-    monitoring: Monitoring, cluster: Cluster, node: str, since: float
-) -> tuple[tuple[AlertRow, ...], Row, tuple[Row, ...]]:
-    """Query the alerts, the failure tolerance, and the states that each sidecar reported."""
-
-    def ask(expression: str) -> list[tuple[dict[str, str], list[float]]]:
-        return monitoring.query_range(expression, since - _MARGIN_SECONDS, time.time(), STEP)
-
-    tolerance = [
-        (f"{count}" if count else "none", times)
-        for count in range(_SIZE)
-        for _, times in ask(f"{_TOLERANCE} == {count}")
-    ]
-    states_by_sidecar = ask(f'raft_peer_state{{peer="{node}"}} == 1')
-    reports = []
-    for each, sidecar in cluster.sidecars.items():
-        place = sidecar.url.removeprefix("http://")
-        states = [
-            (labels["state"], times) for labels, times in states_by_sidecar if labels["instance"] == place
-        ]
-        reports.append(row(f"{each}'s sidecar", "on this node" if each == node else "", states, since))
-    alerts = alert_rows(ask('ALERTS{severity!="info"}'), since, rule_texts().values())
-    return alerts, row("failure tolerance", "lowest of all sidecars", tolerance, since), tuple(reports)
+def _since(site: Site, start: float) -> list[Notification]:
+    return [each for each in site.receiver.notifications if each.at >= start]
 
 
-def _all_resolved(notices: Sequence[Notice]) -> bool:
+def _page(site: Site, alert: str) -> Notification:
+    """Wait for the first notification of an alert."""
+
+    def first() -> Notification | None:
+        return next((each for each in site.receiver.notifications if each.alerts[0].name == alert), None)
+
+    found: Notification = require(f"{alert} notifies", first, seconds=_TIMEOUT)
+    return found
+
+
+def _all_resolved(site: Site, start: float) -> bool:
+    notices = notices_of(_since(site, start), start)
     last = {(each.receiver, each.alert, each.member): each.status for each in notices}
     return set(last.values()) == {"resolved"}
-
-
-def _wait(step: str, condition: Callable[[], bool]) -> None:
-    def look() -> bool:
-        time.sleep(_POLL_INTERVAL)
-        return condition()
-
-    until(step, look, _TIMEOUT)

@@ -11,7 +11,7 @@ from generators.pictures.incident import AlertRow, Incident, Notice, Row
 WIDTH: Final = 960
 _LEFT: Final = 240
 """The left edge of the time axis. The names are left of it."""
-_RIGHT: Final = WIDTH - 16
+_RIGHT: Final = WIDTH - 24
 _ROW: Final = 30
 _BAR: Final = 20
 _BOTTOM: Final = 10_000
@@ -147,8 +147,8 @@ def timeline(incident: Incident) -> str:
     """Return the timeline as SVG."""
     drawing = Drawing(incident)
     drawing.ruler()
-    source = f"raft_peer_state, scraped every {incident.scraped}"
-    drawing.title(f"State of {incident.node} by sidecar", source)
+    source = f"from {incident.node}'s sidecar, scraped every {incident.scraped}"
+    drawing.title("State of each member", source)
     for row in incident.reports:
         drawing.row(row)
     drawing.row(incident.tolerance, "tolerance")
