@@ -133,6 +133,7 @@ def _nodes() -> Built:
         then_by=("State", "Node"),
         descending=("State",),
     )
+    tables.at_least(table, "Cluster", 110)
     return tables.unlabelled(tables.coloured(table, "Seal", states.sealed()))
 
 

@@ -148,6 +148,11 @@ def unlabelled(panel: table.Panel) -> table.Panel:
     return panel.override_by_name("Cluster", [words])
 
 
+def at_least(panel: table.Panel, heading: str, pixels: int) -> table.Panel:
+    """Give a column a minimum width. In a narrow window, the table then scrolls sideways."""
+    return panel.override_by_name(heading, [DynamicConfigValue(id_val="custom.minWidth", value=pixels)])
+
+
 def with_texts(panel: table.Panel, heading: str, mappings: list[ValueMapping]) -> table.Panel:
     """Replace the values of a column by texts."""
     return panel.override_by_name(heading, [DynamicConfigValue(id_val="mappings", value=mappings)])
