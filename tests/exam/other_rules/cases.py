@@ -14,8 +14,6 @@ _INCIDENTS_OF_BOTH = (
     "leader-disk-hangs",
     "disk-full",
     "certificate-expires",
-    "majority-powered-off",
-    "leaders-pause",
 )
 INCIDENTS = {
     "vault": (*_INCIDENTS_OF_BOTH, "leader-sealed", "audit-log-full"),
