@@ -219,3 +219,12 @@ def test_the_page_for_two_missing_voters_of_five_is_muted_only_if_both_have_an_o
     assert page in story.health.exported.series
     story.override("n5", "ignore")
     assert [each.muted for each in story.verdict().problems if each.key == page] == [True]
+
+
+def test_beside_a_maintenance_a_dead_voter_pages_without_waiting_for_one_that_catches_up():
+    """Of five voters, only n1, n2 and n4 would remain, so the return of n4 restores no failure tolerance."""
+    sidecars = Sidecars(5, writes=True)
+    sidecars.maintain("n5", at="n1")
+    sidecars.dead = {"n3", "n4"}
+    sidecars.run(3).dead, sidecars.without_entries = {"n3"}, {"n4"}
+    assert "quorum_at_risk" in sidecars.run(17)["n1"].names()

@@ -76,3 +76,11 @@ def test_a_maintenance_lasts_while_its_member_answers_but_does_not_follow():
     sidecars.run(5).dead, sidecars.not_following = set(), {"n3"}
     assert sent(sidecars, 60) == set()
     assert "n3" in sidecars["n3"].table.overrides
+
+
+def test_a_sidecar_without_an_expected_size_reports_that_the_setting_is_off():
+    """A report without the number comes from an earlier release, whose setting is unknown."""
+    sidecars = Sidecars()
+    sidecars["n2"].table.roster.configured = 3
+    reports = sidecars.run(1)["n1"].table.reports.latest()
+    assert {node: each.assessment.expected_voters for node, each in reports.items()} == {"n2": 3, "n3": 0}

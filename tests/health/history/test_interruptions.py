@@ -46,3 +46,12 @@ def test_they_recur_until_a_minute_has_passed_without_one():
 )
 def test_others_do_not(pattern, voters):
     assert recurring(pattern, voters) == []
+
+
+@pytest.mark.parametrize(("paged_at", "recur"), [(-1, True), (45, False)])
+def test_interruptions_for_which_another_check_has_paged_raise_no_second_page(paged_at, recur):
+    window = Interruptions()
+    for now in range(1, 95):
+        since = now - now % 19 if now % 19 < 11 else None
+        window.update(since, now, 3, paged_at=paged_at if now > paged_at else -1)
+    assert (window.recurring_since is not None) is recur

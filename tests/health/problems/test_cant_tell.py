@@ -358,3 +358,8 @@ def test_two_state_machines_stay_unverified_over_a_restart_and_do_not_keep_each_
     assert during(sidecars, loss, 20) >= {"peer_stalled n2", "peer_stalled n3"}
     during(sidecars, repair, 5)
     assert sidecars.answers() == {("n1", True)}
+
+
+def test_a_term_that_is_too_high_is_not_solved_when_the_terms_become_unknown():
+    case = CASES["term_too_high"]
+    assert case.problem in during(fired(case), case.loss, 10)

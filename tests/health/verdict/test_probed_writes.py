@@ -261,3 +261,13 @@ def test_a_removed_node_does_not_count_the_probes():
     sidecars = ProbingSidecars().all_probes(FAILED).run(10)
     sidecars["n3"].table.remaining_members = frozenset({"n1", "n2"})
     assert not sidecars["n3"].verdict().probes.is_on
+
+
+@pytest.mark.parametrize("healthy_for", [3, 3.5, 4, 4.5])
+def test_a_healthy_sidecar_counts_an_outage_at_the_first_update_that_shows_it(healthy_for):
+    """A sidecar without a problem skips most verdicts, to save CPU. Failed probes end that."""
+    sidecars = ProbingSidecars().run(healthy_for).all_probes(WriteResult.FAILED)
+    for _ in range(6):
+        story = sidecars.run(0.5)["n1"]
+        assert story.health.probe_meter.is_blocked is (story.verdict().probes.interrupted_since is not None)
+    assert story.health.probe_meter.is_blocked

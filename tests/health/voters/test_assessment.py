@@ -221,7 +221,6 @@ def test_a_voter_that_keeps_crashing_is_no_reserve():
     assert advice(story, "n3").safe
 
 
-@pytest.mark.slow
 def test_rolling_restarts_are_no_crashes():
     """New certificates take three of them."""
     story = healthy(own=status())
@@ -441,3 +440,11 @@ def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, 
     story.run(30.0 + listed_for, status(term=4), *stopped)
     story.run(36.0, Configuration((N1, N2, N3), needs_leader=True), status(term=4), *stopped)
     assert ("n4" in story.table.members) is stays
+
+
+def test_the_last_entry_of_a_frozen_leader_does_not_show_that_it_works():
+    sidecars = Sidecars(writes=True)
+    sidecars.frozen, sidecars.writes = {"n1"}, False
+    story = sidecars.run(3.5)["n2"]
+    leader = story.health.voters(story.table, sidecars.now)["n1"]
+    assert (leader.why, leader.takes_part) == ("is stalled", False)

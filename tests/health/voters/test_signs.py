@@ -450,3 +450,8 @@ def test_of_two_certificates_the_ticket_names_the_one_that_expires_first(of_raft
     story.run(65, leading(), own, probe("n2"), probe("n3"), every=1)
     (summary,) = story.summaries()
     assert summary.endswith("It expires in 5 hours.")
+
+
+def test_a_log_that_grows_by_less_than_a_batch_at_a_time_is_no_snapshot_loop():
+    causes_in_turn = returns(after_a_crash(), 100, ahead=5000, log=lambda second: 14 + 60 * (second // 15))
+    assert causes_in_turn == ["refused", "behind"]

@@ -1,0 +1,27 @@
+"""When a report without a problem is no vote against that problem."""
+
+from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
+from raft_exporter.cluster.reports import ReceivedReport
+from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.ballot import missed_removal
+from tests.cluster.story import POLICY, examples, row
+
+
+def received(reporter, *rows, **assessment):
+    report = Report(reporter=reporter, members=rows, assessment=Assessment(**assessment))
+    return ReceivedReport.of(report, POLICY, 100.0)
+
+
+@examples(
+    ("rows", "missed"),
+    {
+        "n3 was last heard before the new sidecar started": ([row("n3", raft=30.0)], True),
+        "n3 was heard after that": ([row("n3", raft=5.0)], False),
+        "the report does not say when n3 was last heard": ([], False),
+    },
+)
+def test_a_new_sidecar_has_missed_a_removal_only_if_the_voter_failed_before_its_start(rows, missed):
+    failing = received("n1", *rows, voters=(ReportedVoter("n3", "lost", absence="failed"),))
+    problem = Problem(check=PEER_OFFLINE, peer="n3", since=0.0)
+    assert missed_removal(received("n2", uptime=10.0), failing, problem) is missed
