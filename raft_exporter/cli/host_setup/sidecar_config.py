@@ -58,7 +58,7 @@ def configuration_text(
         *_key("      key_file", file(KEY)),
     ]
     lines = [
-        "# Written by raft-exporter setup, which never changes it again. Relative paths start at this file.",
+        "# Written by raft-exporter setup. Its --write-probe adds a key. Relative paths start at this file.",
         "cluster:",
         *_key("  name", cluster),
         f"  restart_time: {wait} # a server that is back within this time does not notify",
