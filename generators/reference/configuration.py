@@ -92,11 +92,12 @@ $ raft-exporter run --config raft-exporter.yml
 - All keys are optional. [every-key.yml](every-key.yml) has an example of each.
 - Unknown keys, invalid values and conflicting thresholds are errors.
 - The file is YAML without anchors, aliases and tags. Put IPv6 addresses in quotes: `"[::1]:7000"`.
-- Flags and environment variables override the file. Commas or spaces separate the values of a repeatable flag
-  in one text: `RAFT_EXPORTER_RUN_PEER=n2=10.0.0.2:7000,n3=10.0.0.3:7000`.
+- Flags and environment variables override the file. In the variable of a repeatable flag, separate the values
+  with commas or spaces: `RAFT_EXPORTER_RUN_PEER=n2=10.0.0.2:7000,n3=10.0.0.3:7000`.
 - Relative paths are relative to the file. If a file exists only in the working directory, the sidecar uses
   that one. `~` is the home directory of the sidecar's user.
-- A name has 1 to 256 characters, without control characters. A URL has http or https, and no user. A field is
+- The column "value" uses these types. A *name* has 1 to 256 characters, without control characters. A *URL*
+  starts with `http://` or `https://`, and contains no user name. A *field* is
   a path of keys and list positions, such as `raft.peers.0`.
 - Durations are written as `500ms`, `1s`, `1m30s`, `2h`, `30d` or `4w`.
 - **T** is the HeartbeatTimeout of the node, but at least 0.3s and at most 1s. If the node does not report its

@@ -169,6 +169,7 @@ def markdown() -> str:
         "- Prometheus adds the labels `cluster`, `instance` and `job`.",
         "- The first table has the metrics that work on all [systems](systems.md). The second table",
         "  names the systems on which a metric has a value, with any requirement in brackets.",
+        "  Semicolons separate groups of systems, and a requirement applies to its whole group.",
         '- "Go service" means a service with the observer. The certificate metric requires TLS.',
         "- For a program that you describe yourself, a metric needs the matching field in your description.",
         "- If a metric does not work on your system, a gauge is NaN or has no series, but **a counter or",

@@ -93,8 +93,8 @@ def start(
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The sidecars of most voters
     reserve the restart for one member at a time. The maintenance ends by itself when the member has restarted
-    and caught up. The exit code is 1 if it was not safe and reserved in time. An override of the member that
-    lasts longer stays as it is.
+    and caught up. The exit code is 1 if it was not safe and reserved in time. If the member already has a
+    longer override, that override stays as it is.
     """
     if whole_host:
         clients = _whole_host(sidecars, member)

@@ -25,9 +25,9 @@ from raft_exporter.views.wording import index
 def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
     """Show how to recover a cluster that has lost its quorum.
 
-    LOST are the ids, names or addresses of the members that are destroyed. All others keep their data,
-    even if they are stopped. Default: the stopped members, if all others run. The command changes nothing.
-    Run it on the host of a remaining member.
+    LOST are the ids, names or addresses of the members that are destroyed. If you name any, all others keep
+    their data, even if they are stopped. If you name none, the stopped members count as lost, provided that
+    all others run. The command changes nothing. Run it on the host of a remaining member.
     """
     client = sidecars.one(*lost[:1])
     view = client.cluster()

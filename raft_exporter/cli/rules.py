@@ -63,7 +63,8 @@ _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
 @click.option(
     "--earlier-series",
     is_flag=True,
-    help="Add the recorded series of the first release. It is the default if the rules in DIR record them.",
+    help="Add the recorded series of the first release. This is the default if the rule files that the "
+    "command replaces already record those series.",
 )
 @click.option(
     "--without-inhibition",

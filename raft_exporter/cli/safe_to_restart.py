@@ -49,19 +49,19 @@ _REPEAT: Final = 60.0
     "--next",
     "choose",
     is_flag=True,
-    help="Print only which of these MEMBERs to restart next. The leader comes last. "
-    "Without a MEMBER, choose from all members and print the id.",
+    help="Print only which of these MEMBERs to restart next. The leader comes last, unless it blocks "
+    "writes: then it comes first. Without a MEMBER, choose from all members and print the id.",
 )
 @with_choice
 def safe_to_restart(
     sidecars: SidecarChoice, members: tuple[str, ...], *, patience: float, choose: bool
 ) -> None:
-    """Check that a restart of a server keeps the quorum.
+    """Check that a server can be restarted safely.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. With several template units,
     each system with a server on the member's host must allow the restart. The exit code is 1 if a restart is
     not safe now, and the output says why. All other voters must be online, and their logs known and up to
-    date. Only clusters of seven or more voters may have another failure.
+    date. With seven or more voters, a restart can be safe although another voter is down.
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")

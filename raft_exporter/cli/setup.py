@@ -41,7 +41,8 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
 @click.option(
     "--cluster",
     metavar="NAME",
-    help="Name of the cluster, on the first host. With several systems, each gets SYSTEM-NAME.",
+    help="Name of the cluster, on the first host. With several systems, the system is a prefix: 'prod' "
+    "becomes 'nomad-prod'.",
 )
 @click.option(
     "--restart-time",
@@ -75,8 +76,8 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     "--replace",
     type=click.Choice(list(KINDS)),
     multiple=True,
-    help="Replace the token with a new one, or the TLS files with your shell's. With --join, take these, or "
-    "the secrets, from that file. Repeatable.",
+    help="'token' creates a new token. 'tls' copies the TLS files that your shell's variables name. With "
+    "--join, both come from the join file, and 'secrets' takes its secrets. Repeatable.",
 )
 @click.option("--yes", is_flag=True, help="Create or change the policy and the token without asking.")
 @click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")

@@ -53,8 +53,8 @@ def status(
 ) -> None:
     """Show the state of the cluster.
 
-    Shows the failure tolerance, the problems and the members, as one sidecar sees them. lag: log entries that
-    a member lacks.
+    Shows the failure tolerance, the problems and the members, as one sidecar sees them. The column "lag" is
+    the number of log entries that a member lacks.
     """
     console = Terminal()
     if not (details or watch) and console.is_unlimited:  # the bars of --details need a width

@@ -40,9 +40,9 @@ class Policy(Struct, frozen=True):
     gone_after: Annotated[
         _PositiveTime,
         Meta(
-            description="If no sidecar has reached a member for this time, it is offline. If only this "
-            "sidecar can't reach its host, it is asymmetric. The minimum is suspect_after + T, or "
-            "2.5 s + T if that is longer."
+            description="If no sidecar has reached a member for this time, the member is offline. If only "
+            "this sidecar can't reach the member's host, the member is asymmetric. The minimum "
+            "is suspect_after + T, or 2.5 s + T if that is longer."
         ),
     ] = 5.5
     alone_after: Annotated[

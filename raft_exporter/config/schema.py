@@ -215,8 +215,8 @@ class ApiConfig(Struct, frozen=True):
     basic_auth: Annotated[
         bool | None,
         Meta(
-            description="Use basic authentication instead of a token. rqlite always uses it. Default: as in "
-            "the description of 'node.system', else false."
+            description="Use basic authentication instead of a token. rqlite always uses it. Default: "
+            "false, unless 'node.system' names a program whose built-in settings turn it on."
         ),
     ] = None
     login: Annotated[
@@ -366,8 +366,9 @@ class ProbeConfig(Struct, frozen=True):
     timeout: Annotated[
         Interval | None,
         Meta(
-            description="Time after which a probe counts as failed. Default: the interval. Maximum: T. The "
-            "sidecar sends the next request only after the response, so that requests do not pile up."
+            description="Time after which a probe counts as failed. Default: the interval. A value above T "
+            "is accepted, but counts as T. The sidecar sends the next request only after the "
+            "response, so that requests do not pile up."
         ),
     ] = None
 
@@ -446,8 +447,9 @@ class ReportsConfig(Struct, frozen=True):
     interval: Annotated[
         Interval | None,
         Meta(
-            description="Time between two requests to a sidecar. Default: half of T, and 1.5 T while all "
-            "members are online. Maximum: T."
+            description="Time between two requests to a sidecar. By default, it is 1.5 T while all members "
+            "are online, and half of T otherwise. A value that you set applies in both cases, "
+            "and is limited to T."
         ),
     ] = None
     timeout: Annotated[
@@ -462,8 +464,9 @@ class StoreConfig(Struct, frozen=True):
     path: Annotated[
         FilePath | None,
         Meta(
-            description="Database file. Without it, only an instance of the template unit stores anything. "
-            "The sidecar renames a damaged file, and creates a new one."
+            description="Database file. If it is not set, the sidecar has no database. The exception is an "
+            "instance of the systemd template unit, such as 'raft-exporter@nomad', which has a "
+            "default path. The sidecar renames a damaged file, and creates a new one."
         ),
     ] = None
     journal_rows: Annotated[
@@ -542,7 +545,8 @@ class ClusterConfig(Struct, frozen=True):
         | None,
         Meta(
             description="How long a server may be away without a notification, such as '5m'. Outages notify "
-            "at once. It takes effect when all sidecars have it. Default: only 'policy.join_grace' applies."
+            "at once. It takes effect when all sidecars have it. By default, there is no restart time, and "
+            "the alerts about a missing server wait only for 'policy.join_grace'."
         ),
     ] = None
 
@@ -564,8 +568,9 @@ class ChecksConfig(Struct, frozen=True):
     disabled: Annotated[
         tuple[Annotated[str, Notation(_CHECK, _check_name)], ...],
         Meta(
-            description="Checks that raise no alert, and are not shown. Use the same list on all hosts. The "
-            "writes, the failure tolerance and the advice about restarts still depend on them."
+            description="Checks that raise no alert. Their problems are hidden, unless they block writes. "
+            "Use the same list on all hosts. The sidecar still uses these checks to judge "
+            "whether writes work, how many voters can fail, and whether a restart is safe."
         ),
     ] = ()
 

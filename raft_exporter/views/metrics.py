@@ -47,7 +47,8 @@ _UNKNOWN = "NaN if unknown."
 NODE_UP: Final = Metric(
     "raft_up",
     _G,
-    "Whether the node is up: by its status, or by a Raft probe if no source reports its status.",
+    "Whether the node is up, which means that it has just reported its status. If no source reports a "
+    "status, an answer to a Raft probe counts instead. A sealed server is not up.",
 )
 NODE_INFO: Final = Metric(
     "raft_node_info",
@@ -64,7 +65,7 @@ NODE_VERSION: Final = Metric(
 NODE_CLUSTER: Final = Metric(
     "raft_node_cluster_info",
     _I,
-    "1, with the id of the server's cluster, while it reports one. Vault and OpenBao do.",
+    "1, with the id of the server's cluster, while the server reports that id. Vault and OpenBao report it.",
     ("cluster_id",),
 )
 NODE_SEALED: Final = Metric(
@@ -245,7 +246,8 @@ SHARE: Final = Metric(
 ALONE: Final = Metric(
     "raft_cluster_alone",
     _G,
-    "Only if no other member is known: the number of voters that the cluster should have. raft_id is the id "
+    "Number of voters that the cluster should have. Exported only while the node knows no other member, not "
+    "while known members are unreachable. raft_id is the id "
     "of the cluster, or else of the node. Several ids mean that the servers are in separate clusters.",
     ("raft_id",),
 )
@@ -337,8 +339,8 @@ WRITES_BLOCKED: Final = Metric(
 PEER_INFO: Final = Metric(
     "raft_peer_info",
     _G,
-    "1 for each member, including this node. name is its short name. It can be empty if that is the id. "
-    "suffrage is "
+    "1 for each member, including this node. name is the member's short name, and can be empty if the short "
+    "name equals the id. suffrage is "
     "voter, nonvoter, staging or removed. A removed member was offline when the cluster removed it. It is "
     "shown until it returns or is replaced.",
     ("peer", "name", "address", "suffrage"),
@@ -381,7 +383,8 @@ PEER_SILENCE: Final = Metric(
     _G,
     "Time since the last contact with the member, by source. heartbeat: Raft heartbeats between this "
     "node and the member. raft: Raft probes. sidecar: reports of the member's own sidecar. report: "
-    "contacts that other sidecars report. any: heartbeats and probes of this sidecar. NaN before the "
+    "contacts that other sidecars report. any: this sidecar's own last contact, by a heartbeat or a probe, "
+    "without the contacts that other sidecars report. NaN before the "
     "first contact, and if the source has ended.",
     ("peer", "source"),
 )
@@ -481,7 +484,8 @@ PEER_OVERRIDE_END: Final = Metric(
 THRESHOLD: Final = Metric(
     "raft_exporter_threshold_seconds",
     _G,
-    "Thresholds of the failure detector. dwell, penalty_half_life and rise_span_max have no effect.",
+    "Thresholds of the failure detector. The thresholds dwell, penalty_half_life and rise_span_max have no "
+    "effect, and are exported only for compatibility.",
     ("threshold",),
 )
 BUILD_INFO: Final = Metric(
