@@ -1,5 +1,7 @@
 """raft-wal stores nothing after its disk was full, until the server restarts."""
 
+import pytest
+
 from raft_exporter.cluster.evidence import Sign
 from tests.health.faults import GIB, set_free_disk
 from tests.health.sidecars import Sidecars
@@ -36,9 +38,10 @@ def test_a_server_that_has_stored_an_entry_needs_none():
     assert STEP not in step_of(sidecars.run(12), "no_leader")
 
 
-def test_a_server_that_was_down_while_its_disk_was_full_needs_no_second_restart():
+@pytest.mark.parametrize("fault", ["dead", "frozen"])
+def test_a_server_that_was_down_while_its_disk_was_full_is_not_blamed_on_that_disk(fault):
     sidecars = Sidecars(writes=True)
-    sidecars.dead = {"n3"}
-    set_free_disk(set_free_disk(sidecars.run(4), 0).run(4), 100 * GIB).run(4)
+    setattr(sidecars, fault, {"n3"})
+    set_free_disk(set_free_disk(sidecars.run(12), 0).run(4), 100 * GIB).run(4)
     story = sidecars["n3"]
     assert ("n3", Sign.DISK_WAS_FULL) not in story.health.signs(story.table, sidecars.now)

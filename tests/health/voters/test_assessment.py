@@ -444,7 +444,10 @@ def test_a_leader_of_vault_that_removes_itself_is_not_a_dead_server(listed_for, 
 
 def test_the_last_entry_of_a_frozen_leader_does_not_show_that_it_works():
     sidecars = Sidecars(writes=True)
-    sidecars.frozen, sidecars.writes = {"n1"}, False
-    story = sidecars.run(3.5)["n2"]
+    sidecars.frozen, sidecars.status["n1"], sidecars.writes = {"n1"}, None, False
+    for step in range(1, 8):
+        sidecars.heartbeat_age = step / 2
+        story = sidecars.run(0.5)["n2"]
+    assert story.table.members["n1"].detected.reason == "process_silent"
     leader = story.health.voters(story.table, sidecars.now)["n1"]
     assert (leader.why, leader.takes_part) == ("is stalled", False)
