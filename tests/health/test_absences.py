@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, Suffrage
+from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, ReportedAbsence, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts
@@ -294,3 +294,11 @@ def test_leader_churn_names_the_servers_that_went_offline(fault, seconds, cause)
     ticket = sidecars["n3"].health.exported.series["leader_unstable", ""].problem
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
     assert all(words in ticket.step for words in ("doctor on n1", "n2", cause, "Planned restarts"))
+
+
+def test_the_reported_absence_of_a_server_that_is_no_member_gets_no_clock():
+    sidecars, stranger = waiting(), (ReportedAbsence("n9", 5.0, 0.0),)
+    sidecars.rewrite = lambda report: replace(
+        report, assessment=replace(report.assessment, absences=stranger)
+    )
+    assert sidecars.run(2)["n1"].health.absences.waiting(sidecars.now) == {}

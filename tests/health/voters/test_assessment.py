@@ -451,3 +451,13 @@ def test_the_last_entry_of_a_frozen_leader_does_not_show_that_it_works():
     assert story.table.members["n1"].detected.reason == "process_silent"
     leader = story.health.voters(story.table, sidecars.now)["n1"]
     assert (leader.why, leader.takes_part) == ("is stalled", False)
+
+
+@pytest.mark.parametrize(("restart_time", "problems"), [(300.0, {"peer_flapping n3"}), (0.0, set())])
+def test_four_crashes_in_a_day_open_a_ticket_only_if_the_restart_time_hides_them(restart_time, problems):
+    story = healthy(own=status())
+    story.sidecar = SidecarStatus(restart_time=restart_time)
+    for _ in range(4):
+        story.run(story.now + 7200, status(), *ANSWERS, every=600.0)
+        restart(story, "n3")
+    assert story.names() == problems
