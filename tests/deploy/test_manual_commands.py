@@ -142,8 +142,8 @@ def test_the_commands_in_a_pod(sh, cluster, tmp_path):
     assert list((tmp_path / "shm").iterdir()) == []
     assert "n3" in sh("raft-exporter report --all-events incident.tar.gz")
     links = block("kubernetes", "runbookUrl").replace("http://127.0.0.1:19641", cluster.sidecars["n1"].url)
-    assert "https://docs.example.org/runbook.html#raftquorumlost" in sh(links, "helm")
-    assert 'id="raftquorumlost"' in (tmp_path / "runbook.html").read_text()
+    assert "https://docs.example.org/runbook/runbook.html#raftquorumlost" in sh(links, "helm")
+    assert 'id="raftquorumlost"' in (tmp_path / "runbook/runbook.html").read_text()
     assert "sidecar of n2" in sh(block("kubernetes", "raft-exporter doctor"))
 
 

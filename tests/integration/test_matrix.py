@@ -116,9 +116,16 @@ def output(command, sidecar):
 
 
 def missing(text, problems):
-    """Return the sentences of the titles and first steps that are not in the text."""
+    """Return the sentences of the titles and first steps that are not in the text.
+
+    On the host that a step is about, ``doctor`` says "read the output below" instead of naming itself.
+    """
     sentences = (part for each in problems for part in f"{each.title} {each.action}".split(". "))
-    return [each for each in sentences if each not in text]
+    return [each for each in sentences if each not in text and _as_own_step(each) not in text]
+
+
+def _as_own_step(sentence):
+    return re.sub(r"un raft-exporter doctor on (its host|\S+)", "ead the output below", sentence)
 
 
 def check_all_places(sidecar, expected, alerts=None):

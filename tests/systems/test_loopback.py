@@ -21,9 +21,9 @@ def test_all_checks_pass_with_the_example_for_openbao(home):
     client = SidecarClient(sidecar.url, Credentials())
 
     def all_pass():
-        """Return whether the checks pass, except those of the observer and of the blind spots."""
-        checks, optional = client.checkup().checks, {"observer", "can't see", "not supported"}
-        return {each.ok for each in checks if each.name not in optional} == {True}
+        """Return whether the checks pass, except those of unused sources and of the blind spots."""
+        optional = {"observer", "write probe", "can't see", "not supported"}
+        return {each.ok for each in client.checkup().checks if each.name not in optional} == {True}
 
     until("all checks pass", lambda: sidecar.view() and all_pass())
     view = client.cluster()

@@ -281,7 +281,7 @@ def test_the_manual_fits_a_phone_and_its_policy_blocks_nothing(show):
     page = status_page.page
     status_page.allow(r"icon\.svg: net::ERR_ABORTED")  # the next page can open before the icon has loaded
     page.set_viewport_size({"width": 390, "height": 800})
-    for route in runbook_routes():
+    for route in (each for each in runbook_routes() if each.path.endswith(".html")):
         page.goto(sidecar.url + route.path)
         assert page.evaluate("document.documentElement.scrollWidth") <= 390, route.path
 

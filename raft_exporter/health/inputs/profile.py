@@ -13,7 +13,7 @@ from msgspec import Struct
 
 
 class Profile(Struct, frozen=True, forbid_unknown_fields=True):
-    """The wording of the advice for one system, such as Vault or Consul, and that system's traits.
+    """The wording of the advice for one kind of server, and the traits of that kind of server.
 
     The template of an alert's advice includes a text by its field name, such as ``{start}``. An empty text is
     left out. The defaults fit any service with hashicorp/raft, and ``config/profiles.yml`` has the values for
