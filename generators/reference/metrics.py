@@ -188,6 +188,11 @@ def markdown() -> str:
         "",
         "The shipped rules and dashboards also read [further metrics](development/rule-metrics.md). Your own",
         "queries do not need them.",
+        "",
+        # Released pages link to the anchors of these two headings.
+        "### [For earlier releases](development/rule-metrics.md#for-earlier-releases)",
+        "",
+        "### [Five queries](#queries)",
     ]
     return "\n".join(lines) + "\n"
 
