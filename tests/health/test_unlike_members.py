@@ -1,5 +1,7 @@
 """Clusters whose members differ: some do not vote, or their sidecars have other settings."""
 
+from itertools import permutations
+
 import pytest
 
 from raft_exporter.cluster.evidence import WriteResult
@@ -84,3 +86,11 @@ def test_a_sidecar_without_an_expected_size_reports_that_the_setting_is_off():
     sidecars["n2"].table.roster.configured = 3
     reports = sidecars.run(1)["n1"].table.reports.latest()
     assert {node: each.assessment.expected_voters for node, each in reports.items()} == {"n2": 3, "n3": 0}
+
+
+def test_without_reports_the_restart_of_a_non_voter_assumes_nothing():
+    sidecars = Sidecars(non_voters=1).configure(uses_reports=False)
+    sidecars.deaf = set(permutations(sidecars.stories, 2))
+    advice = sidecars.run(8).advice("n4", "n4")
+    assert (advice.safe, advice.unchecked) == (True, "")
+    assert sidecars.advice("n2", "n2").unchecked

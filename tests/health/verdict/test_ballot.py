@@ -2,9 +2,9 @@
 
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
 from raft_exporter.cluster.reports import ReceivedReport
-from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_OFFLINE
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.verdict.ballot import missed_removal
+from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from tests.cluster.story import POLICY, examples, row
 
 
@@ -25,3 +25,18 @@ def test_a_new_sidecar_has_missed_a_removal_only_if_the_voter_failed_before_its_
     failing = received("n1", *rows, voters=(ReportedVoter("n3", "lost", absence="failed"),))
     problem = Problem(check=PEER_OFFLINE, peer="n3", since=0.0)
     assert missed_removal(received("n2", uptime=10.0), failing, problem) is missed
+
+
+def ballot_of(problem, **fields):
+    report = Report(reporter="n1", members=(), assessment=Assessment(), **fields)
+    return ballot(ReceivedReport.of(report, POLICY, 0.0), problem)
+
+
+def test_the_sidecar_of_an_isolated_node_cannot_tell_whether_another_member_works():
+    problem = Problem(check=PEER_OFFLINE, peer="n3", since=0.0)
+    assert (ballot_of(problem), ballot_of(problem, isolated=True)) == (Ballot.PASSING, Ballot.CANT_TELL)
+
+
+def test_the_leaders_sidecar_cannot_tell_whether_commits_work_while_its_server_reports_no_role():
+    problem = Problem(check=COMMIT_STALLED, since=0.0, leader="n1")
+    assert (ballot_of(problem, leads=True), ballot_of(problem)) == (Ballot.PASSING, Ballot.CANT_TELL)

@@ -502,3 +502,23 @@ def test_a_silent_leader_whose_entries_still_arrive_is_not_lost(sends_entries):
         story.run(story.now + 1, own, greeted("n1"), blocked, refused("n3"))
         heard |= {problem.check.name for problem in story.health.active}
     assert heard.isdisjoint({"quorum_lost", "leader_stalled"}) is sends_entries
+
+
+def test_a_report_cannot_attach_a_problem_of_the_cluster_to_a_member():
+    sidecars = Sidecars()
+    sidecars.rewrite = lambda report: replace(report, checks=(("no_leader", "n3"),))
+    assert sidecars.run(2).answers() == {("n1", True)}
+
+
+def test_the_word_of_its_own_sidecar_proves_that_a_voter_is_lost():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped = {"n3"}, {"n2"}
+    vote = sidecars.run(8)["n1"].verdict().vote
+    assert (vote.is_proven_lost("n3"), vote.is_proven_lost("n2")) == (True, False)
+
+
+def test_a_silent_host_may_restart_once_the_cluster_has_had_no_leader_for_a_while():
+    sidecars = Sidecars(5)
+    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
+    sidecars.run(8).leader = ""
+    assert sidecars.run(12).advice("n1", "n5").reasons == ()
