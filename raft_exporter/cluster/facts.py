@@ -48,9 +48,10 @@ class MemberEvidence(Struct):
     A port that admits only cluster members does that, but so can a proxy in front of a dead member.
     """
     vouched_at: float = NEVER
-    """When a probe that the Raft port closed without an answer last counted as a contact.
+    """When a probe last counted as a contact, although the Raft port closed it without an answer.
 
-    Such a probe counts only if other evidence shows that the member runs.
+    A port that requires TLS closes probes in this way, but so can a proxy in front of a dead member. So such
+    a probe counts only if other evidence shows that the member runs.
     """
     contact_at: float = NEVER
     """This sidecar's last contact of any kind with the member. It survives a reset of the other evidence."""
@@ -81,10 +82,10 @@ class MemberEvidence(Struct):
     first_refusal_at: float = NEVER
     last_refusal_at: float = NEVER
     path_proven: bool = False
-    """Probes of this address are known to reach the member, so a refused probe means that it is down.
+    """Whether probes of this address are known to reach the member. If so, a refusal means that it is down.
 
-    An answered probe sets this. A heartbeat after a refusal resets it, because something else has then
-    refused the probe, such as a firewall.
+    An answered probe sets the field to true. It becomes false again if the member has a heartbeat after a
+    refused probe. The member runs in that case, so the refusal came from elsewhere, such as a firewall.
     """
     installing_snapshot: bool = False
     """The member reports that it installs a snapshot."""
@@ -121,10 +122,11 @@ class MemberEvidence(Struct):
     reported_stalled: bool = False
     """The check ``peer_stalled`` fires for the member at another sidecar."""
     unwatched_at: float = NEVER
-    """When the member was last ``stalled`` while no sidecar could tell whether its process runs.
+    """The last time at which the member was ``stalled``, and no sidecar was able to observe its process.
 
-    A process whose main loop hangs answers no Raft probe. So only two sidecars still have contact with it:
-    its own, which gets its status, and the leader's, which sees it answer heartbeats.
+    A process whose main loop hangs answers no Raft probe. Only two sidecars can then see that the process
+    still runs: the member's own sidecar gets its status, and the leader's sidecar sees it answer heartbeats.
+    This time is updated while neither of the two can provide that evidence.
     """
     silent_reporters: int = 0
     """How many other sidecars report that they have lost contact with the member.
@@ -197,11 +199,13 @@ class Facts:
 
     @cached_property
     def port(self) -> PortState:
-        """Whether the member's Raft port is closed, according to the refused probes.
+        """Whether the member's Raft port is closed, according to the probes that it has refused.
 
-        The refusals are newer than any contact, because a contact resets them. But if no probe has ever
-        reached the member, the probed address can be wrong. The refusals then do not count while any sidecar
-        has had recent contact with the member.
+        If the probed port is known to be the member's, the refusals count at once.
+
+        Otherwise, this sidecar may be probing a wrong address. The refusals then count only if no sidecar has
+        had contact with the member for ``suspect_after``. For example, all probes of n2 have been refused
+        from the start, but n2 answers heartbeats. The result for n2 is ``UNKNOWN``.
         """
         e, t = self.evidence, self._limits
         silent = self._now - max(self._heard_at, e.reported_at) >= t.suspect_after
@@ -209,11 +213,13 @@ class Facts:
             return PortState.UNKNOWN
         span = e.last_refusal_at - e.first_refusal_at
         confirmed = e.refusals > 1 and span >= t.refusal_span
-        # A refusal is stale after suspect_after plus half a refusal_span. The extra time is needed because a
-        # contact within half a refusal_span of a refusal does not cancel that refusal.
+        # A refusal is stale after suspect_after plus half a refusal_span. The reason for the extra time: a
+        # contact that comes up to half a refusal_span after a refusal does not cancel the refusal. The
+        # refusal must keep counting until that contact is older than suspect_after too.
         stale = self._now - e.last_refusal_at >= t.suspect_after + t.refusal_span / 2
-        # An old refusal stops counting if it was never confirmed, or if the member may have returned
-        # unnoticed: this node is isolated, another sidecar has had contact since, or this one was paused.
+        # A stale refusal still counts if a later refusal has confirmed that the port is closed, and this
+        # sidecar would have noticed the member's return. It can have missed the return in three cases: this
+        # node is isolated, another sidecar has had contact since the refusal, or this sidecar was paused.
         may_have_returned = e.isolated or max(e.reported_at, e.armed_at) > e.last_refusal_at
         if stale and (may_have_returned or not confirmed):
             return PortState.UNKNOWN
@@ -236,13 +242,13 @@ class Facts:
 
     @cached_property
     def is_gone(self) -> bool:
-        """Whether the process of a member without a port has ended.
+        """Whether the member has no Raft port to probe, and its process has ended.
 
-        That is so if the member's own sidecar has lost the connection to the process, and no sidecar has
-        contact with the member.
+        The process counts as ended if the member's own sidecar has lost its connection to the Go observer in
+        that process, and no sidecar has contact with the member.
 
-        A service can also stop only its observer, and keep running. So if contacts continue for
-        ``alone_after`` after the disconnect, the disconnect does not count.
+        But a service can also stop only its observer, and keep running. So the lost connection is ignored if
+        other sidecars still had contact with the member ``alone_after`` after the loss.
         """
         e, t = self.evidence, self._limits
         if not e.portless or self.is_heard:
@@ -266,9 +272,10 @@ class Facts:
 
     @cached_property
     def is_heard_by_others(self) -> bool:
-        """Whether other sidecars have contact with a member that has no Raft port to probe.
+        """Whether the member has no Raft port to probe, and other sidecars' reports show that it runs.
 
-        The result is false if any sidecar expects contact with that member and has none.
+        Two things must be true. Another sidecar has had recent contact with the member, while this one has
+        not. And each sidecar that expects contact with the member has that contact.
         """
         e = self.evidence
         is_missed = self.is_missed or e.reported_missing
@@ -288,9 +295,9 @@ class Facts:
     def must_recover(self) -> bool:
         """Whether the member was offline, and has to answer for ``rise_span`` before it is online again.
 
-        The member is exempt if its port has already been rejecting the probes for ``rise_span``, because its
-        process has then run for that long. Such rejections happen with TLS, if the server starts before its
-        sidecar.
+        The member skips that wait if its Raft port has already been giving invalid answers for ``rise_span``.
+        Those answers show that its process has run for that long. This happens with TLS if the server starts
+        before its sidecar.
         """
         before = self.previous
         was_opaque = (before.state, before.reason) == (State.UNKNOWN, Reason.BAD_ANSWER)
@@ -300,12 +307,14 @@ class Facts:
     def hangs(self) -> bool:
         """Whether the member's host receives a probe, but no sidecar gets an answer from its Raft port.
 
-        If other sidecars get answers, this sidecar's connection is only waiting for a lost packet. A member
-        in the state ``stalled`` keeps hanging until a probe is answered, because a new connection may not
-        have delivered its probe yet.
+        The member does not hang if other sidecars get answers. In that case, only this sidecar's connection
+        is waiting for a lost packet.
 
-        A member without a port hangs if its process stays connected to its own sidecar, but no sidecar has
-        contact with it.
+        A member that is already ``stalled`` counts as hung until it answers a probe. No new proof is needed
+        that its host receives the probe, because a new connection may not have delivered its probe yet.
+
+        A member without a Raft port can't be probed. It hangs if its process stays connected to its own
+        sidecar, but no sidecar has contact with the member.
         """
         e, t = self.evidence, self._limits
         if e.portless:
@@ -315,8 +324,9 @@ class Facts:
         if self.previous.state is State.STALLED:
             return self._now - answered_at >= t.suspect_after
         silence = self._now - max(answered_at, e.armed_at)
-        # An unanswered probe of another sidecar shows a hang only after gone_after without an answer. Without
-        # that probe, the member would be offline from then on.
+        # Another sidecar can report that the member's host answers, but its process does not. That report
+        # counts as proof of a hang only after gone_after without an answer. At that time, the silent member
+        # would otherwise become offline.
         reported = silence >= t.gone_after and e.reported_unanswered_at > answered_at
         return silence >= t.suspect_after and (reported or probe_unanswered(e, t))
 
@@ -367,8 +377,8 @@ class Facts:
     def link_is_broken(self) -> bool:
         """Whether this sidecar has lacked contact with the member for longer than packet loss explains."""
         e, t = self.evidence, self._limits
-        # If the member's host still answers this sidecar, a packet was probably lost, and TCP sends it again.
-        # So the longer limit applies.
+        # If the member's host still answers this sidecar, the link works, and TCP is probably resending a
+        # lost packet. So wait for alone_after, which is longer than gone_after.
         host_answers = self._now - max(e.host_at, e.sidecar_host_at) < t.host_fresh
         return self._contact_age >= (t.alone_after if host_answers else t.gone_after)
 
@@ -386,10 +396,11 @@ class Facts:
 
     @cached_property
     def is_silent_for_leader(self) -> bool:
-        """Whether a member without a port has been silent for ``gone_after``, although it is sent heartbeats.
+        """Whether a member without a Raft port has not answered the leader's heartbeats for ``gone_after``.
 
-        The evidence of the leader's sidecar is enough, because only the leader contacts such a member. The
-        fault can't be the leader's own network, because a leader that is cut off steps down.
+        Such a member can't be probed, so only the leader contacts it. Therefore, no second sidecar has to
+        confirm what the leader's sidecar sees. The cause can't be the leader's own network, because a leader
+        that is cut off steps down.
         """
         e, limit = self.evidence, self._limits.gone_after
         asked = NEVER < e.awaited_since <= self._now - limit or e.silent_reporters > 0
@@ -397,10 +408,13 @@ class Facts:
 
     @cached_property
     def is_asked(self) -> bool:
-        """Whether the member has had ``suspect_after`` to answer, so that its silence means something.
+        """Whether this sidecar has waited at least ``suspect_after`` for a contact with the member.
 
-        The time runs from the last contact, from the start of the watch (``armed_at``), or from when this
-        node began to expect answers to its heartbeats (``awaited_since``), whichever is latest.
+        A shorter silence says nothing about the member. The wait begins at the latest of these times:
+
+        - the last contact with the member
+        - when this sidecar began to watch the member (``armed_at``)
+        - when this node began to expect answers to its heartbeats (``awaited_since``)
         """
         since = max(self._contact_at, self.evidence.armed_at, self.evidence.awaited_since)
         return self._now - since >= self._limits.suspect_after
@@ -435,14 +449,18 @@ class Facts:
     def _report_valid(self) -> float:
         """The seconds for which a contact in another sidecar's report counts as recent.
 
-        A member without a Raft port gets T more (the HeartbeatTimeout, from 0.3 to 1 s). Its contacts come
-        from the Go observer, where each waits up to T before a sidecar can report it.
+        Normally, that is ``suspect_after``. For a member without a Raft port, it is longer by T (the
+        HeartbeatTimeout, from 0.3 to 1 s). The Go observer reports the contacts with such a member, and it
+        can take up to T to pass a contact to its sidecar.
         """
         return self._limits.suspect_after + (self._limits.unit if self.evidence.portless else 0.0)
 
     @cached_property
     def _heard_at(self) -> float:
-        """The time of the last sign of the process that does not depend on its main loop."""
+        """When this sidecar last saw that the member's process runs, apart from answered Raft probes.
+
+        Heartbeats, a status, and TLS or TCP probes count. They can all continue while the main loop hangs.
+        """
         e = self.evidence
         return max(e.heartbeat_at, e.status_at, e.process_at, e.vouched_at)
 
@@ -469,9 +487,11 @@ class Facts:
 def probe_unanswered(e: MemberEvidence, thresholds: Thresholds) -> bool:
     """Return whether a probe has reached the member's host, and the process does not answer it.
 
-    A TCP acknowledgement after the request proves that the probe has arrived. An answer from the member's
-    sidecar shows only that the host is up. So without an acknowledgement, the probe counts as delivered only
-    when that sidecar has kept answering for ``suspect_after`` since the probe was sent.
+    The probe counts as having reached the host in two cases:
+
+    - The host has sent a TCP acknowledgement after the probe was sent.
+    - The host has kept answering the requests to its sidecar for ``suspect_after`` since the probe was sent.
+      A single answer is not enough: it shows that the host is up, but not that the probe has arrived.
     """
     sidecar_answers = e.sidecar_host_at - max(e.asked_at, e.sidecar_host_since) >= thresholds.suspect_after
     return e.unanswered > 0 and (e.host_at > e.asked_at or sidecar_answers)

@@ -33,7 +33,7 @@ class Stranger(NamedTuple):
 
 
 class Identities:
-    """Finds the addresses of members at which something else answers."""
+    """Detects when a different server or a proxy answers at a member's address, in place of the member."""
 
     def __init__(self, node: Node, members: Members) -> None:
         self.strangers: dict[str, Stranger] = {}
@@ -44,13 +44,15 @@ class Identities:
         A probe of such an address reaches the host that sends the probe, which need not be the member's.
         """
         self.is_outsider = False
-        """Whether this node is the one in the wrong cluster.
+        """Whether there are two clusters, and this node is in the wrong one.
 
-        That is so if most voters are in another cluster, or if this node was recovered with ``peers.json``,
-        and the voters that were left out form a cluster of their own.
+        That is so in two cases:
+
+        - A majority of the voters in this node's Raft configuration belong to another cluster.
+        - This node was recovered with ``peers.json``, and a voter that was left out runs in another cluster.
         """
         self.has_proxy = False
-        """Whether this node's process has ended, but something else accepts connections at its Raft port."""
+        """Whether this node's process has ended, but a proxy still accepts connections at its Raft port."""
         self._node, self._members = node, members
         self._suspected: dict[str, Stranger] = {}
         self._configured: set[str] = set()
@@ -62,11 +64,13 @@ class Identities:
         self.strangers = {peer: each for peer, each in self.strangers.items() if peer in self._members}
 
     def update(self, limit: float, now: float) -> None:
-        """Confirm each different node that has been reported at a member's address for ``limit`` seconds.
+        """Update ``strangers``, the nodes that are confirmed to run at a member's address in its place.
 
-        Such a node is forgotten when its last report is ``limit`` seconds old. The confirmation waits because
-        the members of one cluster also disagree about the leader and the configuration for a moment when
-        their leader leaves.
+        A node is confirmed when reports have shown it at that address for ``limit`` seconds. It is forgotten
+        when no report has shown it for ``limit`` seconds.
+
+        One report is not enough. When a leader leaves, the members disagree about the leader and the
+        configuration for a moment, and can look like nodes of different clusters.
         """
         recent = ((peer, each) for peer, each in self._suspected.items() if now - each.at < limit)
         self._suspected = {peer: each for peer, each in recent if peer in self._members}
@@ -78,14 +82,16 @@ class Identities:
         self.is_outsider = has_most or any(each.abandoned for each in others)
 
     def add_report(self, peer: str, report: Report, now: float, *, node_up: bool) -> None:
-        """Check whether the report from the sidecar at ``peer``'s address shows a different node there.
+        """Check whether a different node runs at the address of the member ``peer``, and record the result.
 
-        A report with an unexpected id does not always prove that:
+        ``report`` comes from the sidecar at that address, and has the id of that sidecar's node. An id that
+        belongs to no member suggests a different node, except in these cases:
 
-        - If its node has a different Raft address, it is a neighbour on the same host.
-        - If its node has neither a leader nor a log, the sidecar may only remember an old id.
-        - A sidecar without a token knows the servers only by their addresses, which can't be compared with
-          ids.
+        - The reporting node has a different Raft address from ``peer``. It only shares the host with
+          ``peer``.
+        - The reporting node has neither a leader nor a log. Its sidecar may only remember an old id.
+        - One of the two sidecars has no token, and uses addresses in place of ids. An address can't be
+          compared with an id.
         """
         address, before = self._members[peer].server.address, self._suspected.pop(peer, None)
         is_comparable = report.reporter == peer or address not in {peer, report.reporter}
@@ -100,10 +106,11 @@ class Identities:
             self.strangers.pop(peer, None)
 
     def other_id(self, peer: str) -> str:
-        """Return the id of the node that answers in place of the member ``peer``. Empty if not certain.
+        """Return the id of the node that answers in place of the member ``peer``. Empty if none is certain.
 
-        An unexpected id in the answer to a probe counts only after a probe has confirmed the id of some
-        member other than this node. Until then, the ids that this sidecar has may be the wrong ones.
+        The answer to a probe can have a different id from the one that this sidecar expects. But the mistake
+        can also be in this sidecar's own list of ids. So such an answer counts only after some member other
+        than this node has answered a probe as expected.
         """
         if peer in self.strangers:
             return "" if self.is_outsider else self.strangers[peer].id
@@ -116,10 +123,13 @@ class Identities:
     def as_evidence(self, result: ProbeResult, now: float) -> ProbeResult:
         """Return the result of a probe, corrected if the answer did not come from the member.
 
-        - A probe of another member's loopback address becomes a local error, unless the answer is from Raft.
-        - An answer from a proxy in front of this node's dead process becomes a refusal.
-        - An answer from a different node at the member's address gets the outcome ``BAD_ANSWER``, with that
-          node's id.
+        There are three corrections:
+
+        - Another member has a loopback address, so the probe has only reached this sidecar's own host. The
+          outcome becomes ``LOCAL_ERROR``, unless a Raft node has answered with its term.
+        - This node's process has ended, and a proxy answers at its port. The outcome becomes ``REFUSED``.
+        - A different node runs at the member's address. The outcome becomes ``BAD_ANSWER``, and ``other_id``
+          has that node's id.
         """
         peer, outcome, other_id = result.peer, result.outcome, ""
         has_own_id = result.term is not None

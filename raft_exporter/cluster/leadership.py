@@ -52,7 +52,8 @@ def leadership(state: ClusterState, now: float) -> Leadership:
 
 def is_leaderless(state: ClusterState, leader: Leadership, now: float) -> bool:
     """Return whether this node runs without a leader. A candidate has none, even if a report names one."""
-    # The telemetry of a candidate can be silent until its next election, so its role stays valid that long.
+    # A candidate's telemetry can be silent between two elections. So a node that last reported the role
+    # candidate still counts as one for ``longest_silence`` seconds.
     longest_silence = 2 * state.thresholds.heartbeat_timeout + TELEMETRY_GAP
     is_candidate = state.node.role is Role.CANDIDATE and now - state.node.status_at < longest_silence
     return leader.exists is False or is_candidate
@@ -89,11 +90,15 @@ def _named(state: ClusterState, now: float) -> str | None:
 
 
 def _exists(state: ClusterState, now: float) -> bool | None:
-    """Return whether the node has a leader, when no source names one. None if that is unknown.
+    """Return whether the node has a leader, for the case that no source names one. None if that is unknown.
 
-    Heartbeats in the telemetry prove that there is a leader. A missing name proves that there is none only if
-    the source would name an existing leader. A source that has gone silent would not, and neither would an
-    API that refuses the token.
+    The result is true if the telemetry shows recent heartbeats from a leader.
+
+    The result is false if the node is a candidate, if its source normally names the leader, or if the
+    heartbeats have stopped while the telemetry still arrives.
+
+    Otherwise, the missing name proves nothing. For example, a source that has gone silent names no leader
+    even if there is one, and neither does an API that refuses the token.
     """
     node, status = state.node, state.recent_status(now)
     if status is None:
@@ -104,7 +109,8 @@ def _exists(state: ClusterState, now: float) -> bool | None:
         return False
     if node.leader_heartbeat_at == NEVER or now - node.telemetry_at >= TELEMETRY_GAP:
         return None
-    # The telemetry shows missing heartbeats only up to its last packet, so the gap is measured until then.
+    # Measure the time without heartbeats up to the last telemetry packet, and not up to now. Later heartbeats
+    # would not have been reported yet.
     missing = node.telemetry_at - node.leader_heartbeat_at >= state.thresholds.suspect_after
     return False if missing else None
 
@@ -112,10 +118,12 @@ def _exists(state: ClusterState, now: float) -> bool | None:
 def _missing_since(state: ClusterState) -> float:
     """Return since when the node has had no leader. Call this only if it has none.
 
-    The result is the time of the node's last contact with a leader. But if the data source of those contacts
-    has stopped, the last known contact can be far too old. A follower notices a missing leader within two
-    HeartbeatTimeouts. So the result is never earlier than two HeartbeatTimeouts before the node reported the
-    loss.
+    Normally, that is the time of the node's last contact with a leader. But if the data source of those
+    contacts has stopped, the last known contact can be far too old. A follower notices a missing leader
+    within two HeartbeatTimeouts, so the result goes back at most that far from the node's report of the loss.
+
+    For example, the HeartbeatTimeout is 5 s, and the node reports the loss at 12:00:30. If the last known
+    contact was at 11:00:00, the result is 12:00:20.
     """
     noticed_at = state.node.leader_since - 2 * state.thresholds.heartbeat_timeout
     since = max(state.node.leader_contact_at, noticed_at)

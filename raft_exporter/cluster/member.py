@@ -42,10 +42,12 @@ The flapping ends when the member has not failed for a third of that time, which
 """
 
 _FLAPPING_SLOWLY: Final = 5
-"""How often a member must go offline within three times :data:`FLAPPING_SECONDS` to be flapping too.
+"""A second limit for flapping: how often a member must go offline within 45 minutes.
 
-Three rolling restarts and a reboot are only four stops, so they do not count. This flapping ends when the
-member has not failed for one and a half times the average interval between its failures.
+The limit is five, so that three rolling restarts and one reboot do not count as flapping.
+
+This flapping ends when the member has not failed for 1.5 times the average interval between its failures. For
+example, after five failures that were 10 minutes apart, it ends 15 minutes after the last one.
 """
 
 FLAPPING_SECONDS = 900.0
@@ -129,15 +131,18 @@ class Member:
         self.knew_removal_at = NEVER
         """For a removed member: when its sidecar last reported that the server regards itself as removed."""
         self.port_answered = False
-        """Whether the member's Raft port has ever answered or closed a probe of any sidecar."""
+        """Whether a probe of any sidecar has ever got a reaction from the member's Raft port.
+
+        The port reacts if it answers the probe, or if it accepts the connection and then closes it.
+        """
         self.has_sidecar = False
         """Whether this sidecar has ever received a report from the member's own sidecar."""
         self.detected = Detected.unknown(now)
         self.returned_at = now
-        """When the member last became online again after a real interruption.
+        """When the member last returned to the state ``online``.
 
-        A time in other states counts from T on, which is the HeartbeatTimeout, limited to between 0.3 and 1
-        s.
+        A return counts only if the member was in other states for at least T. T is the HeartbeatTimeout,
+        limited to between 0.3 and 1 s.
         """
         self.moved_at = NEVER
         """When the member came back at a different address.
@@ -200,18 +205,18 @@ class Member:
         self.answered_at = NEVER
         """When the member last answered a probe of its Raft port."""
         self.sealed_at = NEVER
-        """When the member's sidecar, which has no report, last answered that its server is sealed."""
+        """When the member's own sidecar last answered "my server is sealed" instead of sending a report."""
         self.not_joined_at = NEVER
-        """When the member's sidecar, which has no report, last answered that its server has no data."""
+        """When the member's own sidecar last answered "my server has no data" instead of sending a report."""
         self.ended_at = NEVER
         """When the member's own sidecar last saw the process gone.
 
         That reveals a restart that was too quick for this sidecar's probes.
         """
         self.heartbeat_failed_at = NEVER
-        """When a heartbeat from this node, as the leader, to the member first failed.
+        """When the heartbeats from this node, as the leader, to the member began to fail.
 
-        Only failures after the last contact of any sidecar with the member count.
+        After any sidecar has had contact with the member again, the next failed heartbeat sets a new time.
         """
         self._probe_failed = False
         self._connected_at = NEVER
@@ -397,16 +402,19 @@ class Member:
         self.last_log_index, self.log_at, self.is_log_relayed = last_log_index, at, is_relayed
 
     def add_relayed_log(self, log: MemberLog, now: float, thresholds: Thresholds) -> None:
-        """Record the member's log index from the leader's autopilot, unless its own sidecar reports the log.
+        """Record the member's log index as the leader's autopilot reports it.
 
-        If the autopilot only repeats an old index, the log counts as unchanged until now. But if the member
-        has restarted since the leader learned that index, it may have lost its data. The index is then
-        recorded with the time at which the leader learned it, so that it proves nothing about the new
+        The autopilot's index is ignored while the member's own sidecar reports the index.
+
+        When the member stops reporting to the leader, the autopilot keeps repeating the last index. Normally,
+        a repeated index is recorded as the member's present index. But a member that has restarted in the
+        meantime may have lost its data. For example, the leader learned n2's index at 12:00, and n2 restarted
+        at 12:01. The index is then recorded with the time 12:00, so that it says nothing about n2's new
         process.
         """
         if now - self.own_log_at < thresholds.gone_after:
-            # The member's own sidecar reports its log. The autopilot's figure is older than that report, and
-            # can be the applied index.
+            # The member's own sidecar reports the log index, so ignore the autopilot's index. The autopilot's
+            # index is older, and can be the applied index instead of the last one in the log.
             return
         at, index = now - log.age, log.last_log_index
         if log.repeated_for or self.detected.state is State.OFFLINE:
@@ -416,9 +424,10 @@ class Member:
         self.add_log(index, at, is_relayed=True)
 
     def add_own_report(self, row: ReportedMember, at: float) -> None:
-        """Record when the member's own sidecar last had contact with it. ``at`` is the report's time.
+        """Record when the member's own sidecar last had contact with the member, from that sidecar's report.
 
-        This counts even if the member is isolated, when the rest of that report is ignored.
+        ``row`` is the report's entry about the member, and ``at`` is the time of the report. The failure
+        detector ignores most evidence from the sidecar of an isolated node, but this contact still counts.
         """
         if row.heartbeat is not None:
             self._own_sidecar_contact_at = max(self._own_sidecar_contact_at, at - row.heartbeat)
@@ -427,8 +436,8 @@ class Member:
         """Record the last log index and the term that the member itself reported at the time ``at``."""
         if term is not None and at >= self.log_at:
             self.term, self.term_at = term, at
-        # Some nodes report only their commit index. A commit index must not replace a higher index from a
-        # recent probe.
+        # Some nodes report their commit index in place of their last log index, and the commit index can be
+        # lower. So a lower index is ignored if a probe has returned the log index within the last 2 s.
         if last_log_index >= (self.last_log_index or 0) or at - self._probed_log_at >= _PROBED_LOG:
             self.add_log(last_log_index, at)
         self.own_log_at = max(self.own_log_at, at)
@@ -445,7 +454,9 @@ class Member:
             record.failures[result.outcome] += 1
         host_at = NEVER if result.host_age is None else at - result.host_age
         if result.kind is ProbeKind.SIDECAR:
-            # Kept separate from host_at: an answer of the sidecar does not prove that a Raft request arrived.
+            # This result is from a request to the member's sidecar. An answer shows that the host is up, but
+            # not that a probe of the Raft port has arrived there. So its time goes into sidecar_host_at, and
+            # not into host_at.
             if host_at - self.evidence.sidecar_host_at >= thresholds.suspect_after:
                 self.evidence.sidecar_host_since = host_at
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
@@ -497,12 +508,14 @@ class Member:
         the member's present maintenance, or None.
         """
         evidence = self.evidence
-        # After a gap in the contacts that other sidecars report, a member in the state ``recovering`` has to
-        # answer for the whole rise_span again before it is online.
+        # A member that was offline must answer for rise_span without a gap before it is online again. If the
+        # contacts that other sidecars report have a gap of suspect_after, that time starts again.
         heard_after = reports.reported_at - evidence.reported_at
         answered_after = reports.reported_main_loop_at - evidence.reported_main_loop_at
         if evidence.portless:
-            # Gaps in the signs of the main loop do not count here: without probes, an idle main loop pauses.
+            # A member without a port gets no probes, so its main loop can be idle and show no activity. Only
+            # a gap in the contacts restarts such a member's recovery, and a gap in its main loop's activity
+            # does not.
             answered_after = 0.0
         if max(heard_after, answered_after) >= thresholds.suspect_after:
             evidence.reported_since = reports.reported_at
@@ -552,10 +565,14 @@ class Member:
         return Transition(self.server, before, self.detected, complete)
 
     def _end_stall(self) -> None:
-        """Forget a hung main loop if it has worked since, the log has changed, or the process has restarted.
+        """Clear ``stalled_since``, the start of the main loop's hang, if the hang is proven to be over.
 
-        Missing evidence does not end a stall. If the process has ended, the stall lasts until a new process
-        answers.
+        Each of these events proves that, if it happened after the hang began:
+
+        - A sidecar has seen the member's main loop work.
+        - The member's log index has changed.
+        - The process has ended or moved to a new address, and a sidecar has had contact with the member
+          since.
         """
         evidence = self.evidence
         has_worked = max(self.main_loop_heard_at, self.log_changed_at) > evidence.stalled_since
@@ -567,15 +584,18 @@ class Member:
     def report(
         self, thresholds: Thresholds, now: float, heartbeats: HeartbeatSource, reported_at: float = NEVER
     ) -> ReportedMember | None:
-        """Return the member's row in this sidecar's report: the direct evidence, as ages.
+        """Return the member's row in this sidecar's report: what this sidecar has observed, as ages.
 
-        Return None if this sidecar has neither a recent contact nor a failed attempt. A sidecar that neither
-        probes the member nor expects its heartbeats has no contact in any case, so its report must not
-        confirm a failure.
+        There is a row only if this sidecar has had recent contact with the member, or has expected a contact
+        in vain. Otherwise, the result is None. For example, a sidecar that neither probes n2 nor expects its
+        heartbeats has no contact even with a healthy n2. A row from that sidecar would wrongly confirm that
+        n2 has failed.
 
-        ``reported_at`` is the last contact that the member's own sidecar reported. The row passes it on to
-        sidecars that can't reach the member's host. Evidence from before ``armed_at`` is left out, because
-        this sidecar may have been paused since then, and does not know for how long.
+        ``reported_at`` is the last contact that the member's own sidecar has reported. The row passes it on
+        to sidecars that can't reach the member's host.
+
+        The row leaves out evidence from before this sidecar began to watch the member (``armed_at``). This
+        sidecar may have been paused since then for an unknown time, so the age of such evidence is unknown.
         """
         evidence = self.evidence
         heard_at = max(
@@ -596,8 +616,9 @@ class Member:
             return None
         is_frozen = self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT
         ignores_probe = evidence.asks_main_loop and probe_unanswered(evidence, thresholds)
-        # Report only the refusals that this sidecar's own failure detector counts (Facts.port). The other
-        # refusals may come from a port that is not the member's.
+        # If the probed port is not known to be the member's, a refusal may come from a wrong address. Such
+        # refusals are reported only while the member has had no contact for suspect_after. This sidecar's own
+        # failure detector has a similar rule (Facts.port).
         reliable = evidence.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(
             peer=self.server.id,
@@ -671,10 +692,11 @@ class Member:
         )
 
     def ignores_probe(self, thresholds: Thresholds) -> bool:
-        """Return whether the member's port ignores the open probe, although its main loop works.
+        """Return whether a probe is still unanswered, although the member's main loop works.
 
-        That is so if the host has received the probe, and other evidence shows that the main loop worked at
-        least ``suspect_after`` later. The port then probably speaks a different protocol.
+        Two things must be true. The member's host has received the probe. And other evidence shows that the
+        main loop worked at least ``suspect_after`` after the probe was sent. The member then does not hang:
+        its port probably speaks a different protocol from the probe.
         """
         evidence = self.evidence
         worked_after = self.main_loop_heard_at - evidence.asked_at >= thresholds.suspect_after
@@ -726,24 +748,32 @@ class Member:
 
     @property
     def _is_own_fault(self) -> bool:
-        """Whether the member is this node, has no port, and is ``suspect``, ``stalled`` or ``offline``.
+        """Whether the member is this sidecar's own node, has no Raft port to probe, and is failing.
 
-        Only this sidecar can then see whether the process has ended or is frozen, so it reports that.
+        Failing means that its state is ``suspect``, ``stalled`` or ``offline``. No other sidecar can tell
+        whether the process of such a member has ended or is frozen. So this sidecar puts that in its report.
         """
         evidence = self.evidence
         is_own = evidence.portless and max(evidence.status_at, evidence.disconnected_at) > NEVER
         return is_own and self.detected.state in {State.SUSPECT, State.STALLED, State.OFFLINE}
 
     def _expects(self, heartbeats: HeartbeatSource) -> bool:
-        """Return whether the member has had heartbeats with this node, and further ones would be reported."""
+        """Return whether this sidecar can expect to see heartbeats between its node and the member.
+
+        That is so if it has already seen such a heartbeat since the last leader change, and the data source
+        of the heartbeats is up.
+        """
         return heartbeats.up and self.evidence.heartbeat_at > NEVER
 
     def _awaited_since(self, heartbeats: HeartbeatSource) -> float:
-        """Return since when a member without a port must answer this node's heartbeats, or :data:`NEVER`.
+        """Return since when this node, as the leader, expects the member to answer its heartbeats.
 
-        A new leader expects an answer even from a member that has never given one. But it first needs a sign
-        that the source reports heartbeats at all: an answer from any member, or a failed heartbeat to this
-        member.
+        This applies only to another member that has no Raft port to probe. In all other cases, the result is
+        :data:`NEVER`.
+
+        A new leader expects an answer even from a member that has never given one. But missing answers prove
+        nothing if the data source reports no heartbeats at all. So the source must first have reported an
+        answer from any member, or a failed heartbeat to this member.
         """
         if not self.evidence.portless or self.evidence.status_at > NEVER:
             return NEVER
@@ -758,8 +788,8 @@ class Member:
         evidence = self.evidence
         waited = result.round_trip or 0.0
         late = waited >= thresholds.suspect_after
-        # A late answer counts from the time of its request, because the member may have stopped since it
-        # received that request.
+        # If the answer took suspect_after or longer, record the contact at the time when the probe was sent.
+        # The member may have stopped since it received that probe.
         if late:
             evidence.asked_at = at
             at -= waited
@@ -793,13 +823,15 @@ class Member:
                 if result.waiting is not None:
                     evidence.asked_at = at - result.waiting
                 elif evidence.unanswered == 1:
-                    # The probe could not connect. Only an answer of the member's host after this probe shows
+                    # The probe could not connect, so it has no time at which it was sent. Use the time of
+                    # this first timeout instead. Only an answer of the member's host after that time shows
                     # that the host is up.
                     evidence.asked_at = at
                 if result.host_age is not None:
-                    # The connection succeeded, so the port is open. The run of contacts goes on too, because
-                    # a node with a busy main loop still answers heartbeats. If the whole process hangs, the
-                    # heartbeats stop, and that ends the run.
+                    # The probe has connected, so the port is open, and earlier refusals are outdated. This
+                    # timeout does not interrupt the member's recovery (its run of contacts without a gap),
+                    # because a node with a busy main loop still answers heartbeats. If the whole process
+                    # hangs, the heartbeats stop, and that gap interrupts the recovery.
                     self._reset_refusals()
                     return
             case Outcome.BAD_ANSWER:
@@ -826,11 +858,12 @@ class Member:
             evidence.run_first_at = NEVER
 
     def _add_opaque(self, at: float, thresholds: Thresholds) -> bool:
-        """Record that a process closed a probe without an answer. Return whether that is a contact.
+        """Record that the Raft port closed a probe without an answer. Return whether that is a contact.
 
-        The process can be the member behind TLS, or a proxy in front of a dead member. So the closed probe
-        counts as a contact only if other evidence shows that the member has run within ``gone_after``, and
-        since the last refusal.
+        The process that closed the probe can be the member itself, if its port requires TLS. It can also be a
+        proxy in front of a dead member. So the closed probe counts as a contact only if a report or a status
+        shows that the member runs. That evidence must be younger than ``gone_after``, and newer than the last
+        refused probe.
         """
         evidence = self.evidence
         alive_at = max(evidence.reported_at, evidence.status_at, self._own_sidecar_contact_at)
@@ -847,12 +880,14 @@ class Member:
         return True
 
     def _add_process_contact(self, at: float, thresholds: Thresholds, *, forgeable: bool) -> None:
-        """Record a contact that was not a probe: a heartbeat, or a status of this node.
+        """Record a contact with the member other than a probe: a heartbeat, or a status of this node.
 
-        A contact that is clearly newer than a refusal cancels the refusals, because something else must have
-        refused the probe, such as a firewall. Heartbeats are reported late, so "clearly newer" means by half
-        a ``refusal_span``. A ``forgeable`` contact can't cancel the refusals of a port that is known to be
-        the member's.
+        If the member runs after its port has refused a probe, the refusal came from elsewhere, such as a
+        firewall. So the contact cancels the recorded refusals. Heartbeats are reported with a delay, so the
+        contact must be more than half a ``refusal_span`` later than the first refusal.
+
+        ``forgeable`` means that any local process can have sent the evidence of the contact. Such a contact
+        cancels the refusals only if the probed port is not known to be the member's.
         """
         evidence = self.evidence
         contradicts = not (forgeable and evidence.is_own_port)
@@ -874,7 +909,10 @@ class Member:
 
 
 def _is_ignored(result: ProbeResult) -> bool:
-    """Return whether a port is open and silent, and may only be waiting for a request in its own protocol."""
+    """Return whether a probe whose protocol was only a guess has connected, and then timed out.
+
+    The member need not hang: its port may be waiting for a request in a different protocol.
+    """
     return result.guessed and result.outcome is Outcome.TIMEOUT and result.host_age is not None
 
 

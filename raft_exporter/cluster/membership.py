@@ -72,10 +72,11 @@ class Members(dict[str, Member]):
                 self._update_names()
 
     def add_replacements(self, signs: Sequence[tuple[str, str]]) -> None:
-        """Mark the offline members that another sidecar reports as replaced.
+        """Mark each offline member that another sidecar reports as replaced by a new voter.
 
-        The sidecar on the replacement's host needs such a report, because it has started too late to see the
-        new voter join.
+        ``signs`` are pairs of a member's id and a :class:`Sign`, from that sidecar's report. Most sidecars
+        see the new voter join, and mark the member themselves. The new voter's own sidecar starts too late
+        for that, so it depends on the reports.
         """
         for peer, sign in signs:
             if sign == Sign.REPLACED and peer in self:
@@ -114,8 +115,9 @@ class Members(dict[str, Member]):
           not just joined: this sidecar is only learning who they are.
         - ``configured`` are the members whose address is in the sidecar's own configuration. They keep their
           evidence if their Raft address changes.
-        - ``left`` are the members that may have stopped only after their removal. They have left on purpose,
-          so they are not kept as failed.
+        - ``left`` are the members that may have left the cluster on purpose. Normally, a voter that is down
+          when it is removed stays here, so that alerts can name it. A member in ``left`` is forgotten
+          instead.
         """
         wanted = {server.id: self.named(server) for server in servers}
         voters_before = self.voters

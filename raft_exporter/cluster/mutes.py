@@ -78,7 +78,10 @@ class Mutes:
         return [mute for mute in self._mutes if now < mute.until and not mute.finished]
 
     def finish(self, maintenances: Collection[tuple[str, float]]) -> None:
-        """End the mutes of the maintenances that are over. Each is given as its member and its ``set_at``."""
+        """End the mutes that belong to finished maintenances.
+
+        ``maintenances`` has a pair for each finished one: the member's id, and the time at which it was set.
+        """
         self._mutes = [
             replace(mute, finished=True)
             if (mute.override.peer, mute.override.set_at) in maintenances

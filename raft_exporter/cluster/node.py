@@ -21,11 +21,14 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.states import NEVER
 
 _MIN_PAUSE: Final = 3.0
-"""Seconds for which a signal of the node must be missing before that counts as evidence.
+"""Seconds for which a sign of life of the node must be missing before the sidecar draws a conclusion.
 
-The signals are the signs of the main loop and the contact with the leader. Likewise, a process counts as
-ended only after its API port has been closed and its telemetry silent for this long. With a long
-HeartbeatTimeout, an idle main loop pauses for longer, so its limit grows: see :meth:`Node.main_loop_stopped`.
+The limit has three uses:
+
+- The main loop counts as hung after this long without activity in the telemetry. With a long
+  HeartbeatTimeout, the limit is higher: see :meth:`Node.main_loop_stopped`.
+- After this long without contact with a leader, a follower's idle main loop does not count as hung.
+- The process counts as ended after its API port has been closed, and its telemetry silent, for this long.
 """
 _SAMPLE_VALID: Final = 15.0
 """Seconds for which the latest samples of a timer stay valid, so that the next scrape gets them."""
@@ -59,25 +62,26 @@ class Node:
     committed_at: float = NEVER
     """When the node's commit index last grew."""
     previous_commit_at: float = NEVER
-    """When the commit index grew the time before ``committed_at``."""
+    """When the commit index grew for the second-to-last time. ``committed_at`` is the last time."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
     main_loop_seen_at: float = NEVER
-    """The last sign of the main loop whose exact time is known.
+    """When the main loop last worked, according to telemetry that shows the exact time.
 
-    The server's in-memory metrics do not set it, because they only count the signs in intervals of 10 s.
+    The server's in-memory metrics do not set this field, because they only have totals for intervals of 10 s.
     """
     snapshot: tuple[float, float] = (NEVER, NEVER)
-    """Whether the node installs a snapshot, according to its telemetry, as two times.
+    """Two times from the telemetry that show whether the node is installing a snapshot.
 
-    The first is the last sign of the main loop. The second is until when the node counts as installing a
-    snapshot without a further sign, or :data:`NEVER` if it installs none.
+    The first time is when the main loop last worked. If the main loop was installing a snapshot at that
+    moment, the second time is a deadline: without newer telemetry, the installation counts as running until
+    then. Otherwise, the second time is :data:`NEVER`.
     """
     requested_at: float = NEVER
     """When a source last reported whether this node, as the leader, serves API requests."""
     unserved_since: float | None = None
-    """Since when this node, as the leader, has served no API request (``RequestServed``). None: it serves."""
+    """Since when this node, as the leader, has failed to serve API requests. None while it serves them."""
     role: Role = Role.UNKNOWN
     leader_id: str = ""
     leader_address: str = ""
@@ -114,18 +118,21 @@ class Node:
         return self.introduced_at > NEVER
 
     def main_loop_stopped(self, heartbeat_timeout: float, now: float, *, others: int) -> bool:
-        """Return whether the node's telemetry continues, but has stopped showing that the main loop works.
+        """Return whether the node's telemetry still arrives, but shows no more activity of the main loop.
 
         ``others`` is the number of other members. The result is false if the telemetry has never shown the
-        main loop. Without a leader, the main loop of a healthy follower can pause until the next election. So
-        for a follower, only the time until its last contact with the leader counts.
+        main loop.
+
+        A healthy follower that has lost its leader can have an idle main loop until the next election. So on
+        a follower, a pause of the main loop is measured only up to the last contact with the leader.
         """
         leads = self.role is Role.LEADER
         heard_at = max(self.leader_heartbeat_at, self.leader_contact_at)
         if self.main_loop_at == NEVER or (not leads and now - heard_at >= _MIN_PAUSE):
             return False
-        # A leader with followers shows its main loop in the telemetry once per HeartbeatTimeout. Other nodes
-        # can take a second more.
+        # ``longest`` is the longest normal pause between two signs of the main loop in the telemetry. A
+        # leader with followers gives such a sign once per HeartbeatTimeout. On any other node, the pause can
+        # be a second longer.
         longest = heartbeat_timeout + (0.25 if leads and others else 1)
         until = self.telemetry_at if leads else min(self.telemetry_at, heard_at)
         return until - self.main_loop_at >= max(_MIN_PAUSE, longest)
@@ -249,8 +256,9 @@ class Node:
         """
         same_id = leader_id == self._last_leader_id
         if term is None or self._last_leader_term is None:
-            # An active Vault that steps down reports the new term before it names the new leader. The new
-            # term has been counted as a change, so the new id is not counted again.
+            # Without both terms, only a new leader id shows a change. But an active Vault that steps down
+            # reports the new term first, which has already been counted as a change. So a new id that follows
+            # within _STEP_DOWN seconds is not counted again.
             changed = not same_id and at - self._new_term_at >= _STEP_DOWN
         else:
             changed = term != self._last_leader_term  # a term has at most one leader

@@ -45,9 +45,11 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
     until_online: bool = False
     """The override is a maintenance: it ends when the member has been down and is online again."""
     ends_at: float | None = None
-    """This sidecar's own end time for the override, which corrects ``expires_at`` after a wrong clock.
+    """The Unix time at which this sidecar ends the override, if that differs from ``expires_at``.
 
-    It is 0 if the override has ended, and None without a correction. Reports never contain it.
+    The times differ if the override was set on a host whose clock is ahead, or if this host's clock has
+    jumped. The value is None if no correction is needed, and 0 once the override has ended. Reports to other
+    sidecars never contain it.
     """
 
     @property
@@ -57,7 +59,11 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
 
     @property
     def end(self) -> float:
-        """The Unix time at which the override ends here. Only a maintenance can end after ``expires_at``."""
+        """The Unix time at which the override ends at this sidecar.
+
+        That is ``expires_at``, unless ``ends_at`` corrects it for a wrong clock. The correction can shorten
+        any override, but can extend only a maintenance.
+        """
         if self.ends_at is None:
             return self.expires_at
         return self.ends_at if self.until_online else min(self.expires_at, self.ends_at)
@@ -68,11 +74,14 @@ class Override(Struct, frozen=True, order=True, omit_defaults=True):
         return not self.state
 
     def as_sent(self, wall: float) -> Override:
-        """Return the override as it goes into the report at the Unix time ``wall``.
+        """Return the override as this sidecar sends it in its report at the Unix time ``wall``.
 
-        An override that has ended is sent as a tombstone, so that a sidecar with a slower clock does not
-        start it. At the receiver, that tombstone replaces older overrides of the member. The tombstone does
-        not end this same override if the receiver still has it as active.
+        An active override is sent without ``ends_at``. One that has ended is sent as a tombstone: an entry
+        with an empty ``state``. Otherwise, a sidecar whose clock is behind would take the override as still
+        active.
+
+        At the receiving sidecar, the tombstone replaces any older override of the member. If the receiver
+        already has the override that the tombstone stands for, it keeps that override until it expires there.
         """
         return self.shared if self.is_active(wall) else replace(self.shared, state="", expires_at=self.set_at)
 

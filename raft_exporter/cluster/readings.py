@@ -58,8 +58,9 @@ def main_loop_silence(member: Member, now: float) -> float | None:
 def heartbeat_silence(state: ClusterState, member: Member, now: float) -> float | None:
     """Return the seconds since the last heartbeat between this node and a member.
 
-    Return None if there was none, or if the data source of the heartbeats has stopped while the member still
-    runs.
+    Return None if there has been no heartbeat. Also return None if the last known heartbeat is outdated: the
+    data source of the heartbeats has stopped, and other evidence shows that the member has run well after
+    that heartbeat.
     """
     at = member.evidence.heartbeat_at
     is_current = state.heartbeat_source(now).up or member.heard_at - at < _election_time(state)
@@ -75,8 +76,9 @@ def leader_silence(state: ClusterState, now: float) -> float | None:
     node, own, status = state.node, state.own, state.recent_status(now)
     if node.role is Role.LEADER:
         return main_loop_silence(own, now) if own and own.evidence.main_loop_at > NEVER else None
-    # had_leader_at is the last time at which the node may have had a leader without a source reporting the
-    # contact. If that is much later than the last known contact, that contact is outdated.
+    # The node can have had contacts with its leader that no source has reported. had_leader_at is the latest
+    # time at which that is possible. If it is much later than the last reported contact, the real time
+    # without contact is unknown, and the result is None.
     if status is None:
         had_leader_at = own.heard_at if own and not own.hangs else NEVER
     elif status.last_contact is not None and node.has_leader:

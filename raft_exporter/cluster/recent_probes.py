@@ -13,9 +13,10 @@ from msgspec import Struct
 
 MINUTES: Final = 3
 LATE: Final = 0.1
-"""Seconds by which an answer must be slower than the fastest one to count as late.
+"""Seconds by which a probe's round trip must exceed the fastest round trip for the answer to count as late.
 
-TCP takes twice that long to resend a lost packet, so each lost packet makes an answer late.
+TCP waits at least 0.2 s before it resends a lost packet. So with this limit, each lost packet makes an answer
+late.
 """
 
 _UNUSUAL_SHARE: Final = 0.1

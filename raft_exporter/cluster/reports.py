@@ -67,10 +67,11 @@ class ReceivedReport(Struct, frozen=True):
 
     @classmethod
     def of(cls, report: Report, thresholds: Thresholds, now: float) -> ReceivedReport:
-        """Convert a report that arrived at ``now``.
+        """Convert a report that arrived at ``now``, and turn its ages into times of this sidecar's clock.
 
-        If the reporter's node has a longer HeartbeatTimeout, its sidecar probes less often. The times of its
-        contacts are then moved forward, so that they count as recent for longer.
+        If the reporter's node has a longer HeartbeatTimeout than this node, the reporter probes less often.
+        Its contacts would then look outdated too early. So their times are moved forward by the difference
+        between the two values of ``suspect_after``: for example by 1.4 s, if they are 2 s and 0.6 s.
         """
         at = now - report.age
         suspect_after = (report.heartbeat_timeout or thresholds.unit) * thresholds.policy.suspect_after
@@ -176,8 +177,9 @@ def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresh
     """
     reported_at = reported_main_loop_at = reported_host_at = unanswered_at = closed_at = NEVER
     silent, missing = 0, False
-    # A report confirms a member's silence only up to the time at which it was written. So the silence is
-    # measured until then, and not until now: the reporter may have been unreachable since.
+    # ``needed`` is how long a reporter must have had no contact with the member to confirm its failure. That
+    # time is measured up to when the report was written, and not up to now. The reporter may have had contact
+    # since, in a newer report that has not arrived here.
     needed = thresholds.gone_after - thresholds.unit
     for reporter, received in credible.items():
         contact = received.members.get(peer)

@@ -23,22 +23,24 @@ MAX_VOTERS: Final = 99
 """The largest number of voters that a setting or a report may state."""
 
 _LASTING: Final = 86_400.0
-"""Seconds for which the cluster must have additional voters before it is expected to keep them.
+"""Seconds for which the cluster must have had more voters before its intended size grows.
 
-Replacing hosts adds voters for a while, and their removal must not be reported as missing voters. The wait
-applies only to sizes above three.
+For example, three voters become four while a host is replaced, and then three again. Without this wait, the
+fourth voter would be reported as missing. Up to three voters, the intended size grows at once.
 """
 _NEW: Final = 15.0
-"""Seconds for which a new sidecar takes the list of intended voters (the roster) from the others.
+"""Seconds for which a new sidecar copies the roster from the other sidecars' reports.
 
-This applies only if the sidecar has no stored roster.
+The roster lists the voters that the cluster should have. A sidecar that has a roster in its database uses
+that one instead.
 """
 
 
 class StoredRoster(Struct, frozen=True):
     """The voters that the cluster should have, as they are stored in the database.
 
-    ``unchanged_for`` is the number of seconds since the cluster last had fewer voters than ``voters`` lists.
+    ``unchanged_for`` is the number of seconds for which the cluster has had at least as many voters as
+    ``voters`` lists.
     """
 
     size: int
@@ -161,12 +163,13 @@ class Roster:
             self._size = min(self._size, self.configured)
 
     def _fill(self, new_voters: Sequence[Seat]) -> None:
-        """Decide which of the voters that have left are replaced by ``new_voters``, and forget those.
+        """Decide which former voters are replaced by ``new_voters``, and remove those from ``vacancies``.
 
-        Each voter that has left has a vacant seat. A new voter takes its own former seat, else a seat with
-        its address or name, else the seat that became vacant last. It takes the seat of a failed voter only
-        if no other seat is vacant. So the routine replacement of one host does not close the ticket about
-        another host that has failed.
+        A new voter replaces the former voter with the same id, address or name. If there is none, it replaces
+        the voter that left last. Voters that left while healthy are replaced before voters that had failed.
+
+        For example, n1 has failed and was removed. Later, an operator replaces the healthy n2 with n4. n4
+        then counts as the replacement of n2, so the alert about the missing n1 stays open.
         """
         vacant = [
             seat

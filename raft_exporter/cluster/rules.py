@@ -197,8 +197,8 @@ RULES: Final = (
     Rule(
         State.SUSPECT, Reason.REFUSED, lambda f: bool(f.evidence.refusals), "It refused a connection before."
     ),
-    # A port that has never given a correct answer may only require TLS, so it proves nothing about the
-    # member.
+    # The probes get invalid answers, and the port is not known to reach the member. The member may be
+    # healthy, and only require TLS from the probes. So its state is unknown, and not suspect.
     Rule(
         State.UNKNOWN,
         Reason.BAD_ANSWER,
@@ -207,7 +207,10 @@ RULES: Final = (
     ),
     Rule(State.UNKNOWN, Reason.NO_EVIDENCE, lambda _: True, "There is no data about it."),
 )
-"""The rules in the order in which they are tested. A newer or more certain fact comes first."""
+"""The rules in the order in which they are tested. The first rule that applies gives the state.
+
+A rule that tests newer or more certain evidence comes earlier in the list.
+"""
 
 
 def detect(evidence: MemberEvidence, thresholds: Thresholds, previous: Detected, now: float) -> Detected:

@@ -90,10 +90,11 @@ class ClusterState:
         self.configuration: Configuration | None = None
         """The last Raft configuration of this node. Reports of other sidecars never change it."""
         self._departed: set[str] = set()
-        """The other voters that have left according to reports (``departures.py``).
+        """The other voters that have left the cluster, according to the other sidecars' reports.
 
-        They count as removed until this node has a leader again. This node's own configuration is then
-        current.
+        A node without a leader does not learn of removals, so ``departures.py`` finds them in the reports.
+        The set is emptied when this node has a leader again, because its own Raft configuration is then up to
+        date.
         """
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
@@ -118,10 +119,11 @@ class ClusterState:
         """
         self._reported_heartbeat_timeout: float | None = None
         self._reachable_since: float | None = None
-        """Since when an isolated node reaches a majority again. None while it reaches none.
+        """While this node counts as isolated: since when it has been reaching a majority of the voters again.
 
-        This time is set to :data:`NEVER` when the voters or the node's id change. The isolation then ends
-        without the usual wait, if the node reaches a majority.
+        The value is None while the node reaches no majority. Normally, the isolation ends only after the node
+        has reached a majority for a while. To skip that wait, the value is set to :data:`NEVER` when the
+        voters or the node's id change.
         """
         self._takers: dict[type[Evidence], Callable[[Any, float], None]] = {
             ProbeResult: self._take_probe,
@@ -251,7 +253,8 @@ class ClusterState:
             member.report(self.thresholds, now, heartbeats, own_contact_at(peer, credible))
             for peer, member in self.members.items()
         ]
-        # Test the main loop again, because the telemetry can be newer than the last run of detect().
+        # If this node's main loop hangs, mark the node's own row as unanswered. The rows have the result of
+        # the last detect(), but newer telemetry may have shown the hang since.
         if self._main_loop_stopped(now):
             rows = [
                 replace(row, unanswered=True) if row and row.peer == self.node.id else row for row in rows
@@ -492,7 +495,11 @@ class ClusterState:
         return self.node_up(now) and self.node.has_leader
 
     def _lacks_leader(self, now: float) -> bool:
-        """Return whether the node has no leader, although its data source would name one."""
+        """Return whether the node's data source reports leaders, but names none at present.
+
+        Some sources never name the leader. With such a source, a missing name proves nothing, and the result
+        is false. If a source that does name leaders has gone silent, the result is true.
+        """
         status = self.node.status
         return status is not None and status.leader_id is not None and not self._has_leader(now)
 
@@ -540,9 +547,9 @@ class ClusterState:
         elif self.isolated:
             if self._reachable_since is None:
                 self._reachable_since = now
-            # With all voters reached, the isolation ends at once. If only a majority is reached, that must
-            # last for a while. Otherwise, a voter that answers now and then would end the isolation each
-            # time, and so restart all times without contact.
+            # If the node reaches all voters, the isolation ends at once. If it reaches only a majority, it
+            # must do so for twice suspect_after. Without that wait, a voter that answers now and then would
+            # end the isolation again and again. Each end would reset every member's time without contact.
             if reached == len(voters) or now - self._reachable_since >= 2 * self.thresholds.suspect_after:
                 self.isolated, self.resumed_at = False, now
                 for member in self.members.values():
@@ -574,8 +581,9 @@ class ClusterState:
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
         if reporter.removed:
-            # A removed server reports on an old configuration. Use only its overrides that mute members, and
-            # whether it knows that it was removed.
+            # The reporter was removed from the cluster, so its report is based on an old Raft configuration.
+            # Only two parts of the report are used: which members are muted there, and whether the reporter's
+            # server knows that it was removed.
             self.mutes.take(report, self.expected, now)
             if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
                 reporter.knew_removal_at = now
@@ -616,10 +624,13 @@ class ClusterState:
         self.members.add_server_names(report.configuration.servers if report.configuration else ())
 
     def _find_removals(self, now: float) -> None:
-        """Learn from the reports which voters were removed, while this node has no leader to tell it.
+        """Find out from the other sidecars' reports whether this node or other voters were removed.
 
-        If a reporter has a leader, its configuration is current, and shows whether this node is still a
-        member. If none has a leader, ``departures.py`` looks for the newest configuration.
+        This is needed only while this node has no leader, because a node learns of removals from its leader.
+
+        If another sidecar's node has a leader, that node's Raft configuration is up to date. This node was
+        removed if it is missing there. If no reporting node has a leader, ``departures.py`` looks for the
+        newest configuration in the reports.
         """
         own = self.own
         if own is None or self._has_leader(now):
@@ -720,7 +731,10 @@ class ClusterState:
             self._take_configuration(self._held_configuration, at)
 
     def _trust_own_configuration(self, at: float) -> None:
-        """Forget the removals that came from reports. A node with a leader learns of each change itself."""
+        """Forget the removals of members that this sidecar has concluded from other sidecars' reports.
+
+        Call this when the node has a leader. The node's own Raft configuration is then up to date.
+        """
         self.remaining_members, self.node.had_leader_at = None, at
         if self._departed and self.configuration is not None:
             self._departed = set()
@@ -729,7 +743,9 @@ class ClusterState:
     def _lose_status(self, lost: StatusLost, now: float) -> None:
         self.node.status_at = NEVER
         self.node.sealed_at = now if lost.sealed else NEVER
-        # Forget the signs of the main loop. The next process may send none, which would look like a hang.
+        # The lost source also reported the activity of the main loop, so forget when the main loop last
+        # worked. After a restart, the node may not report that activity, and the old time would then look
+        # like a hang.
         if lost.main_loop:
             self.node.main_loop_at = NEVER
         self.node.closed_since = (self.node.closed_since or now) if lost.refused else None
@@ -767,7 +783,8 @@ class ClusterState:
 
     def _take_leader(self, change: LeaderChanged, now: float) -> None:
         at = now - change.age
-        # Ignore an outdated change that the observer has queued before it connected.
+        # The observer queues leader changes while it is disconnected. A change from before its present
+        # connection is outdated, so ignore it.
         if at >= self.node.introduced_at:
             self._set_leader(change.leader_id, change.leader_address, at)
 
@@ -775,8 +792,8 @@ class ClusterState:
         if now - change.age < self.node.introduced_at:
             return
         if change.role is Role.LEADER and self.node.role is not Role.LEADER and (own := self.own):
-            # The node leads in a new term. With its old term, it would look like a second leader in that
-            # term.
+            # The node has won an election, so its recorded term is outdated. Forget that term. Otherwise, the
+            # node would look like a second leader of the old term.
             own.term = None
         self._set_role(change.role)
 
@@ -793,8 +810,9 @@ class ClusterState:
             return  # other telemetry has already shown the exact time of this sign of the main loop
         self.node.snapshot = at, (at + worked.within + TELEMETRY_GAP if worked.installs_snapshot else NEVER)
         if worked.any_group and self.own is not None and self.own.speaks_raft:
-            # This sign of a main loop can be from another Raft group in the same process. So the failure
-            # detector does not get it, and relies on the Raft probe instead.
+            # The process can run several Raft groups, and this telemetry can be from the main loop of another
+            # group. The node's Raft port answers probes, which test the right main loop. So the telemetry is
+            # not added to the member's evidence.
             self.node.main_loop_at = max(self.node.main_loop_at, at)
         else:
             self._add_main_loop(at, worked.within)
@@ -802,8 +820,9 @@ class ClusterState:
     def _add_main_loop(self, at: float, within: float = 0.0) -> None:
         self.node.main_loop_at = max(self.node.main_loop_at, at)
         if own := self.own:
-            # Use the earliest time at which the main loop can have worked, but none before this sidecar began
-            # to watch the node (armed_at): its report to the other sidecars leaves out older evidence.
+            # The main loop has worked at some time between ``at - within`` and ``at``. Record the earliest of
+            # these times. If this sidecar began to watch the node (armed_at) within that period, record
+            # armed_at instead, because the report to the other sidecars leaves out older evidence.
             own.add_main_loop(max(at - within, min(at, own.evidence.armed_at)))
 
     def _take_log(self, log: MemberLog, now: float) -> None:
@@ -856,7 +875,8 @@ class ClusterState:
         if self._held_configuration is not None:
             return
         previous, self.configuration, self._departed = self.configuration, configuration, set()
-        # Keep the address at which the node runs if the new configuration has moved its id elsewhere.
+        # The new configuration can list this node's id with a different address, while the node still runs at
+        # its old one. In that case, record the old address in left_address.
         was_here = self.own is not None and node.opinion.address in {
             self.own.server.address,
             node.left_address,
@@ -864,8 +884,9 @@ class ClusterState:
         new = next((server.address for server in configuration.servers if server.id == node.id), "")
         node.left_address = node.opinion.address if was_here and differ(new, node.opinion.address) else ""
         if previous is None or configuration.servers != previous.servers:
-            # The voters have changed, and not the network. So if this node is isolated and reaches a majority
-            # of the new voters, its isolation ends without the usual wait.
+            # The servers in the configuration have changed. An isolated node normally has to reach a majority
+            # for a while before its isolation ends. If it reaches a majority of the new voters, skip that
+            # wait: the cause is the new configuration, and not a network that may fail again.
             self._reachable_since = NEVER
         self._update_members(now, grace=None if previous is None else self.thresholds.join_grace)
 
@@ -878,9 +899,10 @@ class ClusterState:
         left: set[str] = set()
         if self.configuration is not None:
             if self.configuration.needs_leader:
-                # The data source of this configuration reports a removal late, so a server that left on
-                # purpose can look as if it had failed first. A leader that removes itself stops before the
-                # next leader can report that.
+                # ``left`` collects the members that may have left on purpose, so that they are not kept as
+                # failed. This data source reports the configuration only while there is a leader, so it
+                # reports a removal late. For example, a leader that removes itself stops first, and only the
+                # next leader reports the removal. So the recent leader may have left on purpose.
                 left = {self.node.leader_before(now - self.thresholds.suspect_after)}
                 # A follower stops at once when it is removed, and a busy leader reports the removal seconds
                 # later. So a member that failed less than ``join_grace`` ago may have left on purpose too.

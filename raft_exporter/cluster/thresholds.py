@@ -86,9 +86,10 @@ WITHOUT_EFFECT: Final = _TIMES_WITHOUT_EFFECT | {
     "flapping_above": 3.0,
     "flapping_below": 1.0,
 }
-"""Keys of ``policy`` that the failure detector ignores, with their defaults.
+"""The keys of ``policy`` that the failure detector ignores, with their defaults.
 
-These keys are released, so the metrics and the JSON still show them for programs that read them.
+Earlier releases had these keys, and other programs may read them. So the metrics and the JSON still show
+them.
 """
 
 _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
@@ -96,9 +97,10 @@ _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
 
 _MIN_UNIT: Final = 0.3
 _MAX_UNIT: Final = 1.0
-"""The limits in seconds of T, the unit of the thresholds, which otherwise equals HeartbeatTimeout.
+"""The lowest and the highest value of T, in seconds.
 
-With a smaller T, a normal pause of a process would count as a fault.
+T is the unit of the thresholds. It equals the node's HeartbeatTimeout, as far as these limits allow. With a T
+below the lower limit, a normal pause of a process would count as a fault.
 """
 
 _MIN_HOST_FRESH: Final = 2.5
@@ -124,10 +126,10 @@ class Thresholds(Struct, frozen=True, kw_only=True):
     no_leader_after: float
     """Seconds without a leader that are too long for a normal election: 5.5 HeartbeatTimeouts."""
     leader_stalled_after: float
-    """Seconds for which a leader must be stalled before an alert, so that its followers can replace it.
+    """Seconds for which a leader must be stalled before an alert fires.
 
-    The value is ``no_leader_after`` minus ``suspect_after``, which is the time that it takes to detect the
-    stall.
+    The wait gives the followers time to elect a new leader. That may take ``no_leader_after`` from the start
+    of the stall. Detecting the stall already takes ``suspect_after``, so the wait is the difference.
     """
     heartbeat_timeout: float
     unit: float
@@ -142,7 +144,8 @@ class Thresholds(Struct, frozen=True, kw_only=True):
         t = min(max(h, _MIN_UNIT), _MAX_UNIT)
         seconds = {name: multiple * t for name, multiple in msgspec.structs.asdict(policy).items()}
         host_fresh = max(seconds["suspect_after"], _MIN_HOST_FRESH)
-        # An isolated node must detect its isolation before it reports other members as offline. So
+        # If this node is cut off, all members fall silent at once. Its sidecar needs ``host_fresh`` to detect
+        # the isolation, and must do so before it reports the members as offline after ``gone_after``. So
         # ``gone_after`` is at least T longer than ``host_fresh``.
         seconds["gone_after"] = max(seconds["gone_after"], host_fresh + t)
         seconds["alone_after"] = max(seconds["alone_after"], seconds["gone_after"])

@@ -109,8 +109,10 @@ def parse(text: str, source: str, warn: Callable[[str], None] = _ignore) -> Conf
 def _with_paths(struct: _S, folder: Path) -> _S:
     """Return a section of the configuration with its relative paths resolved against ``folder``.
 
-    A path stays relative if the file exists only in the working directory. A ``token_file`` also stays
-    relative if it does not exist in ``folder``.
+    A path is left unchanged in two cases:
+
+    - The file exists in the working directory, but not in ``folder``.
+    - The key is ``token_file``, and the file does not exist in ``folder``.
     """
     changes: dict[str, object] = {}
     for field in fields_of(type(struct)):
@@ -119,8 +121,9 @@ def _with_paths(struct: _S, folder: Path) -> _S:
             changes[field.name] = _with_paths(value, folder)
         elif isinstance(value, str) and any(each in (FILE, DIRECTORY) for each in unwrap(field.type)[1]):
             path = str(folder / value)
-            # A missing token_file stays relative, because messages hide relative paths. The user may have
-            # entered the secret itself in place of its file.
+            # If a token_file does not exist, the user may have entered the token itself in place of a path.
+            # Error messages show absolute paths, but hide relative ones. So the value stays relative, which
+            # keeps the token out of the messages.
             if os.path.exists(path) or not (field.name == "token_file" or os.path.exists(value)):
                 changes[field.name] = path
     return replace(struct, **changes)

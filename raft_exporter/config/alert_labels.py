@@ -21,12 +21,15 @@ _SAFE: Final = ":/%+=,@[]?&();!*"
 _OF_ALERTS: Final = {"alertname", "check", "instance", "name", "peer", "severity", "state", "term"}
 """The labels that distinguish the alerts of one cluster."""
 _OF_METRICS: Final = {"address", "cause", "external_cluster", "id", "role", "suffrage", "version"}
-"""The labels that the alert rules read or set, besides those that distinguish a cluster's alerts."""
+"""Further labels that the shipped alert rules read or set, in addition to those in ``_OF_ALERTS``."""
 OF_VERDICT: Final = {
     f"raft_{each}"
     for each in ("check", "peer", "member", "override", "title", "text", "step", "more", "resolution", "url")
 }
-"""The labels of ``raft_cluster_alert`` and related metrics, which the rules read and then remove."""
+"""The labels with which ``raft_cluster_alert`` and related metrics pass an alert's details to the rules.
+
+The alert rules read these labels, and then remove them from the alert.
+"""
 
 
 def parse_target_label(text: str) -> str:

@@ -37,7 +37,7 @@ def profile_of(
 
 
 def server_commands() -> list[str]:
-    """Return how the command line of each known server begins."""
+    """Return the command that starts each known server, without options, such as ``vault server``."""
     return [words["command"] for words in _FILE.values() if "command" in words]
 
 

@@ -103,9 +103,11 @@ class Reloader:
             return needs_restart
 
     async def watch(self, changed: Callable[[], bool], apply: Callable[[Config], Awaitable[None]]) -> None:
-        """Call ``apply`` with the present configuration whenever ``changed`` returns True.
+        """Poll ``changed``, and call ``apply`` with the present configuration whenever it returns True.
 
-        Files are often replaced one after the other. An error is therefore logged once, and retried.
+        If ``apply`` fails, it is retried at a later poll, and the same error is logged only once. Such a
+        failure is often temporary, because files such as a certificate and its key are replaced one after the
+        other.
         """
         logged = ""
         while True:

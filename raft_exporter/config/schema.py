@@ -552,7 +552,7 @@ class ClusterConfig(Struct, frozen=True):
 
 
 def _check_name(text: str) -> str:
-    """Return the name of a health check, also for the name of its alert."""
+    """Return the name of a health check, given either that name or the name of the check's alert."""
     names = {check.alert: check.name for check in CHECKS} | {check.name: check.name for check in CHECKS}
     if text not in names:
         close = "".join(

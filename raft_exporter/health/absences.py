@@ -31,17 +31,19 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.standing import Absence
 
 _SETTLED: Final = 20.0
-"""Seconds for which an absence is remembered after its member is back.
+"""Seconds for which a member's absence is remembered after the member is back.
 
-The problems that the absence has caused end within this time, and must keep waiting until then.
+A problem that the absence has caused can go on firing for some seconds after the return. Remembering the
+absence keeps that problem from notifying before it ends.
 """
 FIRST_REPORTS: Final = 10.0
 """Seconds that a new sidecar needs to learn from the others' reports what happened before its start."""
 _STOPPING: Final = 10.0
-"""Seconds for which a missing voter may only be shutting down, although it looks hung.
+"""Seconds for which a problem about a missing voter waits, to see whether that voter is shutting down.
 
-A hung server does not get the grace period for a restart. So a problem about missing voters waits this long,
-to see whether the process ends. This wait does not delay the page for a real hang, which comes later anyway.
+A server that shuts down can look hung until its process ends. A stopped server gets the grace period for a
+restart, but a hung one does not. So without this wait, a planned restart could page. The wait does not delay
+the page for a real hang, because that page comes later anyway.
 """
 _IN_TRANSIT: Final = 2.0
 """Seconds by which a reported start of an absence must be earlier than the known start to replace it.
@@ -70,14 +72,21 @@ class Absences:
     def __init__(self) -> None:
         self._clocks: dict[str, _Clock] = {}
         self._seen_back: set[str] = set()
-        """The members that this sidecar has seen working. Only for these does it know when they stopped."""
-        self._notify_at: dict[str, float] = {}
-        """When each absent member's time to restart ends, and its problems notify.
+        """The members that this sidecar has seen working.
 
-        ``NEVER``: it gets no time.
+        If one of them stops, the sidecar knows when. Any other member may have stopped long before this
+        sidecar started.
+        """
+        self._notify_at: dict[str, float] = {}
+        """For each absent member: when its grace period for a restart ends, and its problems begin to notify.
+
+        The time is ``NEVER`` (earlier than any other time) if the member gets no grace period.
         """
         self._stopping_until: dict[str, float] = {}
-        """For each missing voter that may look hung: until when it may only be shutting down."""
+        """For each missing voter: until when its problems wait to see whether it is only shutting down.
+
+        A server that shuts down can look hung for some seconds: see ``_STOPPING``.
+        """
         self._voters: set[str] = set()
         """The voters of the Raft configuration."""
         self._remaining: set[str] = set()
@@ -90,22 +99,24 @@ class Absences:
         The id is unknown while the node is sealed or starting.
         """
         self._notifying: set[tuple[Key, frozenset[str]]] = set()
-        """The firing problems whose wait is over, or that never had one, each with its members.
+        """The firing problems that already send notifications, each with the members that it is about.
 
-        Such a problem never waits again. Otherwise, restarting a hung server would resolve its page.
+        Such a problem keeps notifying even if a grace period for a restart begins later. For example, n2
+        hangs and pages, and the operator restarts it. If the problem waited for that restart, its page would
+        be resolved before n2 works again.
         """
         self._overdue: set[str] = set()
         """The members that are still away, and whose absence has already sent a notification.
 
-        An outage gives them no new time to restart.
+        After an outage, the grace period for a restart starts again for absent members, but not for these.
         """
         self.returned: set[str] = set()
         """The members that have just come back. Their sidecars may still be starting."""
         self._outage = OutageWatch()
         self._introduced_at: float | None = None
-        """When another sidecar first told this one the id of its node. None until then.
+        """When this sidecar first learned its own node's id from another sidecar. None if it has not.
 
-        During an outage, it is possible that no sidecar knows that id.
+        The value can stay None during an outage, because no other sidecar may know the id either.
         """
 
     def update(self, inputs: CheckInput, firing: Mapping[Key, Problem], fired: Collection[Problem]) -> None:
@@ -145,21 +156,20 @@ class Absences:
     def wait_of(self, problem: Problem, now: float) -> float:
         """Return the seconds for which a problem still waits for a restart before it notifies.
 
-        A problem waits while all its members are within their restart time, the grace period in which a
-        stopped server may return without a notification.
+        A stopped server has a grace period in which it may return without a notification. A problem waits
+        while all the members that it is about are within their grace period.
 
-        ``quorum_at_risk`` also waits if the return of only those members that are still in time would restore
-        the failure tolerance.
-
-        For example, n1 of five voters is dead, and n2 is rebooted. The page waits for n2, although the
-        restart time of n1 is long over.
+        ``quorum_at_risk`` can wait even if the grace period of some of its members is over. It waits if the
+        return of the other members would restore the failure tolerance. For example, n1 of five voters has
+        long been dead, and n2 is rebooted. The page waits for n2, because with n2 back, the cluster can lose
+        a voter again.
         """
         check = problem.check
         if not check.waits_for_restart or _identity(problem) in self._notifying:
             return 0.0
-        # A problem about the voters can already be firing for one voter when a second one begins to shut
-        # down. The second voter's grace period has not begun yet, so the problem waits for its
-        # ``_stopping_until`` instead.
+        # A voter that is shutting down can look hung, and has no grace period until its process ends. A
+        # problem about the voters can already be firing at that moment, because of another voter. So such a
+        # problem uses the voter's time in ``_stopping_until`` until the voter has a grace period.
         until = self._stopping_until | self._notify_at if check.meaning.about_voters else self._notify_at
         ends = {peer: until.get(peer, now) if peer else self._unnamed_until for peer in problem.members}
         enough_until = self._enough_until(ends) if check is QUORUM_AT_RISK else NEVER
@@ -174,10 +184,11 @@ class Absences:
         )
 
     def _update_waits(self, inputs: CheckInput) -> None:
-        """Compute when each member's grace period for a restart ends.
+        """Compute when each absent member's grace period for a restart ends.
 
-        While an outage pages, the grace period starts again for each member that still had time left when the
-        outage began.
+        An outage that has paged gives a new, full grace period to each member whose grace period was still
+        running when the outage began. For example, with a restart time of 120 s, n3 stops 30 s before such an
+        outage. If n3 is still away when the outage ends, its problems wait for another 120 s.
         """
         for peer, clock in self._clocks.items() if self._outage.paged_at == inputs.now else ():
             if self._is_in_time(inputs, peer, clock.began):
@@ -185,16 +196,20 @@ class Absences:
         before, own = self._notify_at, inputs.state.node.id or ""
         self._notify_at = {peer: _notify_at(inputs, peer, clock) for peer, clock in self._clocks.items()}
         if self._outage.is_suspected and own in before.keys() & self._clocks.keys():
-            # The outage is only suspected, so this sidecar may just be cut off. No other sidecar can then end
-            # the wait of this node's problems. So this node keeps its earlier deadline, and gets no new grace
-            # period.
+            # Only this sidecar sees the outage, so its host may just be cut off from a working cluster.
+            # Normally, the other sidecars' reports would then correct a grace period that was wrongly started
+            # again. They can't do that for the problems of this node. So this node's grace period keeps its
+            # earlier end.
             self._notify_at[own] = before[own]
 
     def _is_in_time(self, inputs: CheckInput, peer: str, began: float | None) -> bool:
         """Return whether a member's grace period for a restart was still running when the last outage began.
 
-        ``began`` is the start of its absence, or None if that is unknown. The member counts as in time unless
-        there is evidence that its absence is older.
+        ``began`` is when the member's absence began, or None if that is unknown. With None, the time of the
+        member's last state change decides. The result is false if that change was more than the restart time
+        before this sidecar started.
+
+        The result is always false if the member's absence has already sent a notification.
         """
         if peer in self._overdue:
             return False
@@ -207,9 +222,11 @@ class Absences:
         return member is not None and member.detected.since > long_ago
 
     def _update_unnamed(self, inputs: CheckInput) -> None:
-        """Set the end of this node's grace period for a restart, while the node has not reported its id.
+        """Set when this node's grace period for a restart ends, for the case that the node's id is unknown.
 
-        The grace period counts from ``_introduced_at``, or else from the sidecar's start.
+        A server that has been sealed or down since the sidecar started has not reported its id. Its grace
+        period counts from when another sidecar told this one the id (``_introduced_at``). Until that happens,
+        it counts from the start of this sidecar.
         """
         if self._introduced_at is None and inputs.sidecar.introduction.id:
             self._introduced_at = inputs.now
@@ -217,10 +234,13 @@ class Absences:
         self._unnamed_until = began + inputs.sidecar.restart_time if _is_new(inputs) else NEVER
 
     def _note_notifying(self, problems: Collection[Problem], now: float) -> None:
-        """Remember which problems notify, and which members have used up their time to restart.
+        """Record which problems send notifications, and which members have used up their grace period.
 
-        ``problems`` are the firing problems that do not wait. During an outage or a cold start, none is
-        added: the page of the outage inhibits their alerts, so they have not notified.
+        ``problems`` are the firing problems that do not wait for a restart.
+
+        During an outage, the outage's page inhibits the alerts of these problems, so they send no
+        notification. Therefore, no further problem or member is recorded during an outage. The same applies
+        if this sidecar may have started during an outage (a cold start).
         """
         identities = set(map(_identity, problems))
         if self._outage.seen_at == now or self._outage.is_cold_start:
@@ -236,17 +256,19 @@ class Absences:
             }
 
     def _enough_until(self, missing: Mapping[str, float]) -> float:
-        """Return until when ``quorum_at_risk`` can wait for the absent voters.
+        """Return until when ``quorum_at_risk`` can wait for absent voters to return.
 
-        The problem waits as long as the return of the voters that are still within their grace period would
-        restore the failure tolerance. ``missing`` has the end of each missing voter's wait. The voters are
-        added back one by one, the latest end first, until the cluster could lose a voter again. ``NEVER`` if
-        all of them are not enough.
+        ``missing`` has the end of each missing voter's grace period. The problem waits as long as the return
+        of the voters whose grace period still runs would let the cluster lose a voter again.
+
+        For example, n1 and n2 of five voters are away, and their grace periods end at 12:01 and 12:05. The
+        return of one of them is enough, so the result is 12:05. The result is ``NEVER`` if even the return of
+        all absent voters is not enough.
         """
         ends = {**{peer: self._notify_at.get(peer, NEVER) for peer in self._vacant}, **missing}
         voters, working = set(self._voters), self._remaining - ends.keys()
-        # The cluster can already lose a voter again: a new voter has replaced one that left, and
-        # ``quorum_at_risk`` is about to end.
+        # Enough voters work for the cluster to tolerate a failure, because a new voter has replaced one that
+        # left. ``quorum_at_risk`` is about to end, so let it wait until the last grace period is over.
         if len(working) > majority(len(voters)):
             return max(self._notify_at.values(), default=NEVER)
         for peer in sorted(ends, key=ends.__getitem__, reverse=True):
@@ -267,10 +289,11 @@ class Absences:
             self._clocks[peer] = _Clock(self._beginning(inputs, peer), inputs.now)
 
     def _beginning(self, inputs: CheckInput, peer: str) -> float | None:
-        """Return the time from which the grace period of a newly found absence counts. None if unknown.
+        """Return when the grace period begins for a member that was just found to be away. None if unknown.
 
-        Usually, that is when the member stopped. But a sidecar that was isolated, or did not know the
-        members, finds an absence only after the outage. The time then counts from the end of that outage.
+        Usually, the grace period begins when the member stopped. But during an outage, this sidecar may have
+        been isolated, or may not have known the members. It then notices the member's absence only after the
+        outage. In that case, the grace period begins at the end of the outage.
         """
         stopped_at, outage_at = self._stopped_at(inputs, peer), self._outage.seen_at
         if outage_at == NEVER or not self._is_in_time(inputs, peer, None):
@@ -278,7 +301,11 @@ class Absences:
         return outage_at if stopped_at is None else max(stopped_at, self._outage.paged_at)
 
     def _stopped_at(self, inputs: CheckInput, peer: str) -> float | None:
-        """Return when a member stopped. None if this sidecar has never seen it work, and it is not new."""
+        """Return when a member stopped, or None if that is unknown.
+
+        If this sidecar has seen the member work, the result is the time of the last contact with it. A member
+        that has just joined, and has not worked yet, counts as having stopped now.
+        """
         member = inputs.state.members.get(peer)
         if peer not in self._seen_back:
             return inputs.now if member and member.grace_until > inputs.now else None
@@ -298,14 +325,15 @@ def _identity(problem: Problem) -> tuple[Key, frozenset[str]]:
 
 
 def _is_new(inputs: CheckInput) -> bool:
-    """Return whether the server has not been ready since this sidecar started, as in a new pod."""
+    """Return whether this node's server is sealed or down, and its id is still unknown, as in a new pod."""
     return inputs.state.node.id is None and is_server_down(inputs)
 
 
 def _is_out(inputs: CheckInput, peer: str) -> bool:
-    """Return whether the server ``peer`` has left without a replacement, or is this node and is isolated.
+    """Return whether the server ``peer`` counts as away even if its detected state is ``online``.
 
-    Both count as away, although the state of the member can be ``online``.
+    That is so in two cases: ``peer`` is a voter that has left the cluster and has no replacement yet, or
+    ``peer`` is this sidecar's own node and is isolated.
     """
     state = inputs.state
     return peer in state.roster.vacancies or (peer == state.node.id and state.isolated)
