@@ -52,10 +52,11 @@ WAIT_FOR_DETAILS: Final = SLOWEST_SCRAPE
 Alertmanager sends a ticket with its first text. Within this time, Prometheus scrapes the other sidecar.
 """
 SURELY_SCRAPED: Final = SLOWEST_SCRAPE + EVALUATION
-"""After how long an outage that this sidecar only suspects counts as having paged: 65 s.
+"""For how long a suspected outage must last until the sidecar assumes that it has paged: 65 s.
 
-The slowest scrape and one evaluation can miss a shorter suspicion. A proven outage needs no such wait,
-because its alert lasts for ``SHORTEST_OUTAGE_ALERT``.
+An outage is only suspected if too few other sidecars confirm it. Prometheus needs up to one slow scrape and
+one evaluation to notice the suspicion, so it can miss a shorter one. A proven outage counts as having paged
+at once, because its alert is exported for ``SHORTEST_OUTAGE_ALERT``.
 """
 _SAMPLE_TOO_OLD: Final = SLOWEST_SCRAPE + USUAL_SCRAPE
 """The age of a sample at which the rules regard its sidecar as silent: the slowest scrape and 15 s."""

@@ -19,7 +19,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks import ABOUT_WRITES
 
 _UNCLEAR: Final = {State.SUSPECT, State.UNKNOWN, State.OFFLINE}
-"""The states in which a member may be lost.
+"""The member states that do not show that a member still exists: it may be gone for good.
 
 ``unknown`` is among them, because an isolated sidecar reports all other members as unknown.
 """
@@ -65,7 +65,10 @@ class Remedy(Enum):
     RESTORE = auto()
     """No member has its data, so only a snapshot helps."""
     CLARIFY = auto()
-    """Find out what happened to the unclear members first: one of them may still run with newer data."""
+    """First find out what happened to the members that are not known to run or to be stopped.
+
+    One of them may still run, and have newer data than the survivors.
+    """
     REPAIR_SURVIVORS = auto()
     """Repair a hung survivor first, because the recovered cluster would depend on it."""
     RECOVER = auto()
@@ -81,7 +84,10 @@ class RecoveryPlan(Generic[_M]):
     """The members that have their data: running, sealed or stopped."""
     lost: tuple[_M, ...]
     unclear: tuple[_M, ...]
-    """The members that are not known to run or to be stopped, and that the operator has not named as lost."""
+    """The members whose fate is unknown: the sidecar can't tell whether they run or are stopped.
+
+    A member that the operator has named as lost is in ``lost`` instead.
+    """
     voters: tuple[_M, ...]
     """The survivors that vote after the recovery. If only non-voters remain, they all do."""
     missing_voters: int
@@ -135,8 +141,9 @@ def may_be_blocked(checks: Iterable[str], *, lost_or_alone: bool) -> bool:
 def _lost_by_default(members: Sequence[_M]) -> list[_M]:
     """Return the members that count as lost if the operator names none.
 
-    The stopped members count as lost, but only if all other members run. Otherwise, the stopped members may
-    be the ones that have survived, and the result is empty.
+    If some members run, and all others are known to be stopped, the stopped ones count as lost. In any other
+    case, the result is empty. For example, n1 is stopped, and the hosts of n2 and n3 do not answer. Then n1
+    may be the only member that still has its data.
     """
     is_clear = any(map(_remains, members)) and not any(map(_is_unclear, members))
     return list(filter(is_stopped, members)) if is_clear else []

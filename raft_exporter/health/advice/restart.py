@@ -212,9 +212,11 @@ class _Restart:
                 yield f"{self.state.name_of(other)} has an override {what}."
 
     def _is_next(self, waiting: Sequence[str]) -> bool:
-        """Return whether ``peer`` has the next restart among the members that are ``waiting`` for one.
+        """Return whether it is ``peer``'s turn to restart.
 
-        Without reports, nothing can be reserved, so the first member in this sidecar's own queue is next.
+        ``waiting`` are the members that have an override, the one with the oldest override first. If the
+        sidecars exchange reports, it is ``peer``'s turn when most of them have reserved the next restart for
+        it. If reports are turned off, it is ``peer``'s turn when it is the first in ``waiting``.
         """
         if self.health.sidecar.uses_reports:
             return not self._why_not_reserved()
@@ -263,7 +265,8 @@ class _Restart:
             return False
         if vote.is_down(self.peer):
             return True  # the member's own sidecar confirms that it is down
-        # Until it is known whether writes work, a voter that accepts no connections may be the new leader.
+        # A voter that accepts no connections can still open them, and so may be the new leader. While it is
+        # unknown whether writes work, such a voter does not count as out of action.
         if self.verdict.inferred_writes is None:
             return False
         if self._may_be_firewalled():
@@ -273,8 +276,13 @@ class _Restart:
     def _may_be_firewalled(self) -> bool:
         """Return whether ``peer`` looks dead, but may be working behind a firewall.
 
-        The sign is that writes count as blocked, while another member still leads, or did so until just now.
-        ``peer`` can then still have a connection to that leader, or win the next election.
+        That is assumed if all of this is true:
+
+        - ``peer`` refuses the probes, or answers no sidecar.
+        - The sidecars' verdict says that writes are blocked.
+        - Another member is still the leader, or the cluster has only just lost its leader.
+
+        ``peer`` may then still have a connection to that leader, or may win the next election.
         """
         state, leader = self.state, self.verdict.leader
         looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
@@ -287,8 +295,9 @@ class _Restart:
     def _cluster_needs_it(self) -> Iterator[str]:
         """Yield the reasons why the cluster can't do without the voter ``peer``.
 
-        If the restart is a repair, because the voter is lost or is a leader that blocks the writes, fewer
-        reasons apply.
+        The rules are less strict if the restart is meant to repair ``peer``, because it is lost, or is a
+        leader that blocks the writes. The other voters then need only form a quorum, without a spare voter.
+        The reasons from :meth:`_forbidding_problem` do not apply either.
         """
         verdict, voter = self.verdict, self.verdict.voters[self.peer]
         is_repair = voter.standing is Standing.LOST or self._is_first
@@ -305,7 +314,12 @@ class _Restart:
             yield from self._forbidding_problem()
 
     def _forbidding_problem(self) -> Iterator[str]:
-        """Yield a problem elsewhere that forbids the restart, or the fact that the write probes fail."""
+        """Yield a reason if a fault that is not about ``peer`` forbids its restart.
+
+        One such fault is a problem that allows only its own members to restart, such as ``quorum_at_risk``.
+        The other is that the write probes fail through most servers, which forbids the restart of any
+        follower.
+        """
         for problem in self.verdict.problems:
             if problem.peer != self.peer and _forbids_other_restarts(problem):
                 yield self._worded(problem).summary
@@ -333,14 +347,15 @@ class _Restart:
             yield f"While {state.name_of(self.peer)} restarts, one more failure stops writes."
 
     def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
-        """Yield a reason if the ``counting`` voters are not proven to be caught up, and to reach each other.
+        """Yield a reason if the sidecar lacks proof that the other voters can work without ``peer``.
 
-        ``needed`` is the number of them that must be caught up, and ``quorum`` the number that must be
-        connected.
+        ``counting`` are the other voters that seem to work. The sidecar needs two proofs about them. It must
+        see how far the log is behind for at least ``needed`` of them. And if the sidecars exchange reports,
+        these must show that ``quorum`` of the voters can reach each other.
         """
         state, health, verdict = self.state, self.health, self.verdict
-        # While writes are blocked, there are no new entries. So it is no reason to refuse the restart that
-        # the sidecar can't tell how far a voter's log is behind.
+        # A voter whose lag is unknown may be behind, and so does not count. That rule applies only while
+        # writes may work: while they are blocked, there are no new entries that the voter could miss.
         without_log = [
             voter
             for voter in counting
@@ -362,15 +377,20 @@ class _Restart:
     def _are_connected(self, voters: Sequence[str], quorum: int) -> bool:
         """Return whether the reports show that a quorum of these voters can reach each other.
 
-        They do if the sidecar of one of these voters knows for a quorum of them whether they work.
+        The proof is the report of one voter's sidecar. It must state for ``quorum`` of the ``voters``, its
+        own node included, whether they work. For example, with a quorum of 2, it is enough that n1's sidecar
+        knows the state of n2.
         """
         return any(len(self.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
 
     def _unchecked_links(self) -> str:
         """Return a caveat if the answer "safe" only assumes that the other voters can reach each other.
 
-        Without reports, the sidecar sees only the links of its own node. But if the leader stays, and the
-        other voters keep up with it, their links to the leader are proven.
+        If reports are turned off, the sidecar sees only the connections of its own node. So when that node
+        restarts, the connections between the other voters are untested, and the answer gets the caveat.
+
+        No caveat is needed if one of the other voters leads, and they all store the new entries. That proves
+        their connections to the leader.
         """
         state, others = self.state, self._others
         if any(state.members[other].evidence.portless for other in others):

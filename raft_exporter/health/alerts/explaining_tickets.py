@@ -28,9 +28,10 @@ _TICKETS: Final = (
 )
 """The checks whose advice a page can take over. The first that fits wins, so causes precede consequences."""
 _IN_OUTAGE: Final = (node.DISK_FULL, node.ADDRESS_CHANGED, members.PEER_STALLED, members.REPLICATION_STALLED)
-"""The checks whose ticket has useful advice during an outage, even if the ticket names no cause.
+"""The checks whose advice a page about an outage can take over, even if their ticket names no cause.
 
-The other tickets follow from any outage, or their steps need a leader.
+The tickets of the other checks are of no use then. Either any outage raises them, or their advice works only
+while there is a leader.
 """
 _VAGUE: Final = {
     cause.name

@@ -26,7 +26,11 @@ NETWORK_OR_POWER: Final = Cause(
 
 
 def lost_voters(state: ClusterState) -> list[str]:
-    """Return the other voters that do not answer. A port that closes the probes counts as an answer."""
+    """Return the ids of the other voters that this node can't reach.
+
+    A voter is left out if its port gives a wrong answer, for example by closing the probe's connection. Its
+    address is then reachable.
+    """
     return [
         member.server.id
         for member in state.members.voters

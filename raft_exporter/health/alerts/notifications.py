@@ -206,7 +206,11 @@ def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
 
 
 def _also_missing(problem: Problem, state: ClusterState) -> str:
-    """Return a sentence with the voters that have left before the quorum was lost."""
+    """Return a sentence for ``quorum_lost`` that names the voters that had left the cluster earlier.
+
+    An example is "Before that, n3 left the cluster." The text is empty for other problems, and if no voter
+    has left.
+    """
     gone = state.roster.vacancies.keys() - problem.members if problem.check is QUORUM_LOST else ()
     return f"Before that, {state.names_of(gone)} left the cluster." if gone else ""
 
@@ -225,9 +229,11 @@ def _has_removed(problem: Problem, state: ClusterState) -> bool:
 
 
 def _introduced(problem: Problem, sidecar: SidecarStatus) -> PresumedMember:
-    """Return the member that the other sidecars expect on this host, if the problem is about this node.
+    """Return which member this node presumably is, to label and mute a problem about this node.
 
-    The result is empty for any other problem, and if the node reports its own id.
+    A server may not report its id, for example while it is sealed. The other sidecars then tell this one
+    which member they expect on this host. The result is empty if the node reports its own id, or if the
+    problem's check is not about this node.
     """
     return sidecar.introduction if problem.check.subject is Subject.NODE else PresumedMember()
 
@@ -287,9 +293,11 @@ def if_no_writes(verdict: Verdict) -> str:
 
 
 def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float, now: float) -> Problem:
-    """Return the lost quorum that the sidecar of an isolated node suspects, with the texts for its page.
+    """Return a ``quorum_lost`` problem, with its texts, for a sidecar whose node is isolated.
 
-    Prometheus raises that page unless a sidecar that knows more overrules it.
+    Such a sidecar can't tell whether the other voters have failed, or its own node is cut off. So the problem
+    is only a suspicion. Prometheus pages for it, unless a sidecar that knows more about the cluster overrules
+    it.
     """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
     text = f"{_ISOLATED} {problem.text}".strip()
@@ -316,9 +324,11 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
 def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> bool:
     """Return whether overrides mute a problem. ``overridden`` are the members whose overrides apply to it.
 
-    A problem about a member needs an override of that member. A problem about missing voters needs an
-    override of each of them. If only one sidecar can detect a problem, and no sidecar can tell whether it has
-    ended, an override of that sidecar's member mutes it too.
+    - A problem about one member is muted if that member has an override.
+    - A problem about missing voters is muted if each of those voters has an override.
+    - A problem that only one sidecar can detect becomes unverified if that sidecar stops. An override of that
+      sidecar's member then mutes it too. For example, only n1's sidecar saw a problem about n2, and n1 is
+      shut down with an override.
     """
     if (
         problem.phase is Phase.UNVERIFIED
@@ -342,15 +352,19 @@ def _is_rejoining(problem: Problem, verdict: Verdict) -> bool:
 
 
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
-    """Set ``part_of`` in each problem that is a consequence of another one, unless that one is muted."""
+    """Return the problems, with ``part_of`` set in each one that is only a consequence of another one.
+
+    For example, ``peer_offline`` is a consequence of ``quorum_lost``, which notifies in its place. A muted
+    problem notifies no one, so ``part_of`` never names a muted problem.
+    """
     wholes = [problem.key for problem in problems if not problem.muted]
     return tuple(replace(problem, part_of=whole_of(problem.key, wholes)) for problem in problems)
 
 
 def _as_suspicion(problem: Problem) -> Problem:
     """Return a problem that no other sidecar confirms, with texts that claim only what this one knows."""
-    # The summary enters the event log even if other sidecars see a leader. So the summary says only that this
-    # sidecar sees none.
+    # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
+    # other sidecars do see one, so its summary speaks only for this sidecar.
     if problem.check is WRITES_UNKNOWN:
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
     if not problem.check.meaning.claims_no_majority:

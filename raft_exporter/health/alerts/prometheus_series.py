@@ -82,16 +82,21 @@ class AlertSeries(NamedTuple):
     For a ticket, this becomes False again when another alert inhibits it.
     """
     doubted_at: float = NEVER
-    """When writes last failed or were unknown, up to ``OUTAGE_HELD`` seconds after the problem's end.
+    """The last time at which writes failed, or were not known to work.
 
-    For example, ``leader_stalled`` ends when the leader is killed, but writes still fail during the election.
+    Writes can go on failing after the problem has ended. For example, ``leader_stalled`` ends when the leader
+    is killed, but writes still fail during the election. This time stops advancing ``OUTAGE_HELD`` seconds
+    after the problem's end.
     """
     resolution: str = ""
     """The text for the resolved notification. Empty if there is none yet."""
 
     @property
     def last_doubt(self) -> float:
-        """When the outage ended, as far as the sidecar knows: ``fired_at``, or a later ``doubted_at``."""
+        """When the outage ended, as far as the sidecar knows.
+
+        That is the later of two times: when the problem last fired, and when writes were last in doubt.
+        """
         return max(self.fired_at, self.doubted_at)
 
     @property
@@ -137,17 +142,23 @@ class ExportedAlerts:
         self._muted_at: dict[Key, float] = {}
         """When each problem was last muted, if that was within the last ``QUIET_AFTER_MUTE`` seconds."""
         self._relayed_since: dict[Key, float] = {}
-        """Since when this sidecar holds back each problem whose details only another sidecar knows."""
+        """For each problem whose alert this sidecar delays: when the delay began.
+
+        The sidecar delays an alert if only another sidecar knows its details. See :func:`_awaits_details`.
+        """
         self._outage_at = NEVER
         """When this sidecar last exported the alert of an outage."""
         self._blind_at: float | None = None
         """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
         self._missed: Set[Key] = set()
-        """The inhibiting alerts that other sidecars raised while this one could not judge the cluster.
+        """The inhibiting alerts that this sidecar has missed, and knows only from the others' reports.
 
-        This sidecar could not judge while it was starting, or while it lacked the reports of most voters.
-        Only alerts that still fire are listed. An alert that begins later needs no entry, because this
-        sidecar either raises that alert too, or overrules it.
+        The sidecar needs them to predict which of its own alerts Alertmanager inhibits. It misses an alert
+        while it is starting, or while it lacks the reports of most voters. An entry is dropped when no report
+        lists the alert any more.
+
+        An alert that begins at any other time needs no entry: this sidecar either raises that alert too, or
+        overrules it.
         """
 
     def update(
@@ -162,9 +173,12 @@ class ExportedAlerts:
     ) -> None:
         """Start, continue or end each alert series, according to the present problems in ``notices``.
 
-        ``witness`` is how much this sidecar knows. ``lost`` is the lost quorum that it suspects if its node
-        is isolated. ``others`` are the inhibiting alerts in the reports (see :meth:`inhibiting`), and
-        ``departed`` has the result of :meth:`departed` from each report.
+        - ``witness`` rates how much this sidecar knows about the cluster.
+        - ``lost`` is the ``quorum_lost`` that this sidecar suspects while its node is isolated.
+        - ``others`` are the alerts that fire because of other sidecars, and that can inhibit alerts. They
+          come from the reports: see :meth:`inhibiting`.
+        - ``departed`` has, from each report, the ids in the label ``missing`` of that sidecar's
+          RaftQuorumAtRisk: see :meth:`departed`.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
@@ -182,8 +196,9 @@ class ExportedAlerts:
                 self._muted_at[problem.key] = now
             elif series := self._series(problem, level, departed, now):
                 kept[problem.key] = series
-        # Drop the new series that are only consequences of another one. Then note which of the other alerts
-        # are inhibited, because that decides for how long they are exported after their problem has ended.
+        # Drop each new series that is only a consequence of another series, which notifies in its place. For
+        # each remaining series, note whether another alert inhibits it. That decides for how long the series
+        # is exported after its problem has ended.
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.inhibiting(now), *self._missed}
         present = {key: _with_inhibition(series, firing, now) for key, series in present.items()}
@@ -225,10 +240,12 @@ class ExportedAlerts:
         return tuple(key for key in firing if key[0] in INHIBITING)
 
     def departed(self, state: ClusterState) -> tuple[str, ...]:
-        """Return the ids in the label ``missing`` of RaftQuorumAtRisk, if one of them is no longer a voter.
+        """Return the voters that this sidecar's RaftQuorumAtRisk names, if one of them has left the cluster.
 
-        They go into the report. A new sidecar may not know a voter that has left, but must export the same
-        label.
+        The ids are those in the alert's label ``missing``. The result is empty if they are all still voters.
+
+        The ids go into the report. A sidecar that starts later may never have known the voter that has left.
+        It takes the ids from the report, so that its alert has the same label, and does not page again.
         """
         page = self.series.get((QUORUM_AT_RISK.name, ""))
         if page is None or page.is_suspicion:
@@ -260,9 +277,11 @@ class ExportedAlerts:
         return series._replace(resolution=resolution, weight=weight)
 
     def _still_inhibiting(self, muted: Key, now: float) -> dict[Key, AlertSeries]:
-        """Return the series of a muted problem if it must stay for now. Otherwise, the result is empty.
+        """Return the series of a problem that was just muted, by its key, if it must still be exported.
 
-        A delivered alert that can inhibit others stays for ``MUTED_HELD`` seconds, so that those end first.
+        A series usually ends as soon as its problem is muted. The exception is an alert that Alertmanager has
+        sent, and that can inhibit other alerts. It stays for ``MUTED_HELD`` seconds, so that the inhibited
+        alerts end first, and are not sent. For any other series, the result is empty.
         """
         series = self.series.get(muted)
         if series is None or not series.is_delivered or muted[0] not in INHIBITING:
@@ -290,8 +309,9 @@ class ExportedAlerts:
             return earlier._replace(
                 problem=_with_labels_of(earlier.problem, problem), weight=weight, fired_at=now
             )
-        # A new alert does not start while another sidecar may still export it first with more details, or
-        # just after its mute has ended.
+        # A new alert is delayed in two cases. If only another sidecar knows the details, this one waits for
+        # ``WAIT_FOR_DETAILS``, so that Prometheus gets the better text first. If the problem was muted until
+        # just now, it waits for ``QUIET_AFTER_MUTE``.
         is_due = now - self._relayed_since.get(problem.key, NEVER) >= WAIT_FOR_DETAILS
         if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
@@ -324,10 +344,10 @@ def _with_earlier_label(problem: Problem, departed: Sequence[tuple[str, ...]]) -
 
 
 def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSeries:
-    """Return a series that records ``now`` as a time at which writes may fail, unless they provably work.
+    """Return the series with ``doubted_at`` set to ``now`` if writes are not known to work.
 
-    The time goes into ``doubted_at``. That field stops advancing ``OUTAGE_HELD`` seconds after the problem at
-    the latest, because some set-ups can never prove that writes work.
+    That keeps the alert of an outage exported while writes may still fail. Some set-ups can never prove that
+    writes work. So ``doubted_at`` advances only for ``OUTAGE_HELD`` seconds after the problem has ended.
     """
     is_open = not verdict.writes and now - series.fired_at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
@@ -363,14 +383,17 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
 
 
 def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
-    """Return until when an inhibited ticket outlasts its problem, if it inhibits other alerts itself.
+    """Return until when to export a ticket that is inhibited, and that itself inhibits other alerts.
 
-    For any other alert, the result is ``NEVER``.
+    For example, the page RaftQuorumAtRisk inhibits the ticket RaftPeerOffline, which inhibits
+    RaftExporterDown. After the repair, the three must end in reverse order, or Alertmanager would send one of
+    them. So RaftPeerOffline ends at the earlier of two times:
 
-    For example, RaftQuorumAtRisk inhibits RaftPeerOffline, which inhibits RaftExporterDown. RaftExporterDown
-    needs 30 s to end, so RaftPeerOffline stays for up to 30 s after the repair. But RaftPeerOffline must also
-    end 30 s before RaftQuorumAtRisk, or Alertmanager would send the ticket. A ticket that has fired for less
-    than ``GROUP_WAIT`` is not held.
+    - 30 s after the repair, because RaftExporterDown needs that long to end.
+    - 30 s before RaftQuorumAtRisk ends.
+
+    The result is ``NEVER`` for any other alert, and for a ticket that has fired for less than ``GROUP_WAIT``.
+    Such an alert ends with its problem.
     """
     key = series.problem.key
     if series.problem.pages or key[0] not in INHIBITING or series.fired_at - series.since < GROUP_WAIT:
@@ -380,14 +403,15 @@ def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, Aler
 
 
 def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
-    """Return whether this sidecar sends a series to Alertmanager itself.
+    """Return whether this sidecar sends a series directly to Alertmanager, without Prometheus.
 
-    Alertmanager keeps the text that it got last, so only the sidecars that have found a problem send it: they
-    know its details. Any sidecar sends an unverified problem.
+    Usually, only the sidecars that have found a problem send it. They know its details, and Alertmanager
+    keeps only the text that it got last. There are three special cases:
 
-    Without Prometheus, nothing overrules a wrong suspicion. So a sidecar sends a suspected problem only if it
-    has never had an answer from another sidecar. It sends ``writes_unknown`` only if the sidecars of most
-    voters have that problem.
+    - If no sidecar can tell whether a problem has ended (it is "unverified"), each sidecar sends it.
+    - A problem that this sidecar only suspects is sent only if no other sidecar has ever answered. Without
+      Prometheus, nothing would overrule a wrong suspicion.
+    - ``writes_unknown`` is sent only if the sidecars of most voters have that problem.
     """
     problem = series.problem
     if problem.check is WRITES_UNKNOWN:
@@ -396,9 +420,10 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
         is_mere_isolation = not problem.sidecars
         is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
         return is_only_sidecar and not (is_mere_isolation or series.has_ended)
-    # Test ``sidecars`` as well as ``own``. A vote for a lost quorum can count as a vote for ``no_leader``, so
-    # that problem can fire although it is no sidecar's own finding. With ``own`` alone, no sidecar would send
-    # it.
+    # ``own`` means that this sidecar has found the problem itself, and ``sidecars`` are those that have voted
+    # for it. The two can differ, because a vote for ``quorum_lost`` can count as a vote for ``no_leader``. So
+    # ``no_leader`` can fire although no sidecar has found it itself. The sidecars that have voted for it must
+    # then send it.
     return problem.own or state.node.id in problem.sidecars or problem.phase is Phase.UNVERIFIED
 
 
@@ -432,9 +457,10 @@ def _with_labels_of(first: Problem, problem: Problem) -> Problem:
 def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
     """Return whether a series is still exported even if its problem has ended.
 
-    A sidecar can't tell whether a problem of the cluster has ended if its node is not a member, or if it
-    finds no majority and lacks the other sidecars' reports. The sidecar then keeps only its suspicions, and
-    the alerts about its own node.
+    Usually, a series stays until its ``held_until``. The exception is a sidecar that can't judge the cluster:
+    its node is not a member, or it finds no majority and lacks the other sidecars' reports. Such a sidecar
+    can't tell whether a problem of the cluster has ended. So it holds only the series about its own node, and
+    those of outages that it merely suspects.
     """
     can_judge = witness > Witness.ALONE or series.problem.check.subject is Subject.NODE
     return (can_judge or series.is_suspicion) and now < series.held_until
@@ -460,7 +486,8 @@ def _if_it_persists(problem: Problem) -> str:
     """
     if not problem.check.is_about_writes:
         return ""
-    # If no sidecar can tell whether the problem has ended, its advice already begins with a condition.
+    # The advice for an unverified problem needs no such prefix. It already begins with a condition, such as
+    # "Check whether the problem persists. If it does:".
     condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "
     sentences, end, _ = f"{condition}{problem.step} "[:LABEL_LENGTH].rpartition(". ")
     return f"{sentences}{end}".strip()
@@ -488,10 +515,13 @@ def _is_new_part(key: Key, series: dict[Key, AlertSeries]) -> bool:
 def _levels(notices: Notices, witness: Witness, lost: Problem | None) -> Iterator[tuple[Problem, Witness]]:
     """Yield each problem that may be exported, with the level that says how much this sidecar knows.
 
-    The level becomes the whole part of the series' value. Usually, a problem gets this sidecar's own level.
-    Two kinds of agreed problems get the highest level at any sidecar: those that need no vote, and a lost
-    quorum or missing leader, which the verdict has already proven. Of the suspected problems, only those
-    about an outage are exported.
+    The level becomes the whole part of the series' value.
+
+    - A problem on which the sidecars agree usually gets ``witness``, the level of this sidecar.
+    - It gets the highest level if one sidecar is enough to raise it. So does an agreed ``quorum_lost`` or
+      ``no_leader``, because the verdict has already proven it.
+    - A problem that this sidecar only suspects is exported only if it is about an outage. It gets ``witness``
+      too.
     """
     for problem in notices.problems:
         if problem.check.needs_one_sidecar or problem.check.meaning.claims_no_majority:

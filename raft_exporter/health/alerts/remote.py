@@ -19,7 +19,14 @@ CANT_JUDGE: Final = f"{ONLY_API} The API reports a leader. {MOVE_SIDECAR}"
 
 
 def reaches_only_api(state: ClusterState, now: float, *, is_remote: bool) -> bool:
-    """Return whether a server on another host has a leader, and no probe or other sidecar ever answered."""
+    """Return whether this sidecar reaches its server's API, but nothing else of the cluster.
+
+    That is so if all of this is true:
+
+    - The server runs on another host (``is_remote``).
+    - The server is up, and reports a leader.
+    - No probe has ever connected to a member, and no other sidecar has ever reported.
+    """
     if not (is_remote and state.members and state.node_up(now) and state.node.has_leader):
         return False
     return all(member.was_never_reached for member in state.members.values())

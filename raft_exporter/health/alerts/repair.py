@@ -29,9 +29,14 @@ class Repair(IntEnum):
 
 
 def ending_repair(check: HealthCheck) -> Repair | None:
-    """Return the repair after which the rule of a check ignores the old samples of silent sidecars.
+    """Return which kind of repair makes the alert rule of a check ignore old samples.
 
-    None if no other alert can inhibit the alert of this check.
+    The Prometheus rule keeps the last sample of a sidecar that has gone silent. It ignores that sample while
+    another sidecar reports this repair. For ``quorum_at_risk``, the failure tolerance must be back. For other
+    checks, it is enough that writes work.
+
+    The result is None if no other alert can inhibit the check's alert. Its rule then takes no notice of
+    repairs.
     """
     if check.name not in INHIBITABLE:
         return None
@@ -41,8 +46,8 @@ def ending_repair(check: HealthCheck) -> Repair | None:
 class Repairs:
     """Remembers when this sidecar last saw each kind of repair.
 
-    The sidecar sees a repair if writes work, and any sidecar has just resolved a problem whose alert can
-    inhibit others.
+    A repair means that writes work, and that a problem has just ended at this or another sidecar. Only
+    problems whose alerts can inhibit other alerts count, such as ``quorum_lost``.
     """
 
     def __init__(self) -> None:
@@ -59,14 +64,16 @@ class Repairs:
 
         ``ended`` are the problems that have ended lately at this sidecar.
 
-        A new problem does not undo a repair, because the old samples would then raise their alerts again.
+        A repair stays recorded even if a new problem begins. The recorded repair makes the Prometheus rules
+        ignore the last samples of sidecars that have gone silent. Without it, those old samples would raise
+        their alerts again.
         """
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
         has_ended = any(name in INHIBITING for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
-        # A sidecar that finds no majority and lacks the others' reports drops its own series, so the rules
-        # need the old samples of the silent sidecars again. Forget the repairs, because they make the rules
-        # ignore those samples.
+        # ``alone`` means that this sidecar finds no majority, and lacks the others' reports. It then stops
+        # exporting the alerts about the cluster, so only the old samples of the silent sidecars can keep
+        # those alerts firing. A recorded repair would make the rules ignore those samples, so forget it.
         if verdict.alone:
             self._seen_at = dict.fromkeys(Repair, NEVER)
         elif has_ended and verdict.writes:

@@ -112,8 +112,9 @@ class Resolutions:
         # date.
         if not verdict.writes:
             return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
-        # A new leader is no proof of a repair yet. But an alert about writes needs some text: without one,
-        # the rules would end an alert that a suspicion has raised.
+        # A leader that was just elected may fail again, so the text must not claim a repair yet. An alert
+        # about writes still gets a text. If only a suspicion has raised that alert, the Prometheus rule keeps
+        # it firing only while the ended series has a resolution text.
         if inputs.trends.elections.has_unproven_leader:
             return "A new leader was just elected." if check.is_about_writes else ""
         if check.affects_writes or (check.meaning.doubts_writes and self._was_sealed):
@@ -142,13 +143,13 @@ class Resolutions:
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:
-    """Return whether a problem has really ended.
+    """Return whether there is proof that a problem has ended.
 
-    A problem has ended if the sidecars do not agree on it any more, and one that would detect it reports that
-    it does not exist.
+    The proof has two parts. The sidecars' verdict does not list the problem, as firing or as pending. And a
+    sidecar that would detect the problem reports that it does not exist.
 
-    The end of its series does not prove that. A series also ends when the only sidecar with the problem
-    stops, and while the problem waits for a restart.
+    The end of the problem's alert series is not enough. A series also ends if the only sidecar that has found
+    the problem stops, or if the notification is delayed because a member may only be restarting.
     """
     is_open = any(each.key == problem.key for each in (*verdict.problems, *verdict.pending))
     return not is_open and verdict.vote.has_passed(problem)

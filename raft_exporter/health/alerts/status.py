@@ -39,9 +39,16 @@ ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
 _ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
-"""Advice for a new sidecar that the other sidecars ask for reports, but that lacks their addresses."""
+"""The advice at a new sidecar that does not know the members, although the other sidecars contact it.
+
+This sidecar lacks their addresses, so it can't ask them about the cluster.
+"""
 _NEW_SIDECAR: Final = 30.0
-"""Seconds that sidecars need after a joint restart to come back, and to find an open problem again."""
+"""Seconds for which a sidecar counts as just started.
+
+If all sidecars restart together, they need this long to report again, and to detect again a problem that
+existed before.
+"""
 
 
 class _Listed(Protocol):
@@ -54,7 +61,9 @@ class _Listed(Protocol):
 class Doubt(NamedTuple):
     """Why the sidecar can't tell whether the cluster is well.
 
-    ``check`` names a check whose problem says the same as ``text``, so that a view need not show both.
+    ``text`` is the explanation for the operator. Sometimes a problem already says the same, such as
+    ``state_unknown``. ``check`` is then the name of that problem's check, so that a view can show only one of
+    the two.
     """
 
     text: str = ""
@@ -64,8 +73,13 @@ class Doubt(NamedTuple):
 class HealthStatus(NamedTuple):
     """The cluster's status in one word, why it may be unknown, and the effect of all problems.
 
-    ``word`` is the first of these that applies: ``critical``; ``unknown`` if the sidecar can't tell whether
-    writes work; ``warning``; ``unknown`` if it lacks any other proof that the cluster is healthy; ``ok``.
+    ``word`` is the first of these that applies:
+
+    1. ``critical``: writes fail, or there is a critical problem.
+    2. ``unknown``: the sidecar can't tell whether writes work.
+    3. ``warning``: there is a problem of that severity.
+    4. ``unknown``: the sidecar has another doubt, such as a voter whose state it can't see.
+    5. ``ok``.
     """
 
     word: str
@@ -184,8 +198,10 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
     """Return why the status is unknown at a sidecar that does not know the members of its cluster.
 
-    If this sidecar's server is sealed, all other servers may be sealed too. The result then has the text of
-    the page about sealed servers. Only Prometheus or the other sidecars can confirm that page.
+    One reason is that its server is sealed. Unless other sidecars tell it that they see this server as down,
+    all other servers may be sealed too. The result then says so, with the text that the page
+    RaftWritesUnknown has for sealed servers. This sidecar alone can't confirm that: only Prometheus or the
+    other sidecars can.
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:
@@ -273,7 +289,10 @@ def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
 
 
 def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Iterator[Doubt]:
-    """Yield why the status is unknown if a voter uses up the failure tolerance, but no check fails."""
+    """Yield a doubt for each lost or endangered voter, if the cluster can't tolerate another failure.
+
+    The caller uses this while no problem fires. The status is then ``unknown`` instead of ``ok``.
+    """
     if verdict.quorum and verdict.quorum.failure_tolerance == 0:
         for peer, voter in verdict.voters.items():
             if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
@@ -293,9 +312,10 @@ def _too_few_voters(state: ClusterState, sidecar: SidecarStatus) -> Iterator[Dou
 
 
 def _unknown_failures(state: ClusterState, now: float) -> Iterator[Doubt]:
-    """Yield why the status is unknown if a failed voter was removed before this sidecar started.
+    """Yield a doubt for each failed voter that the cluster removed before this sidecar started.
 
-    The sidecar knows only that this voter is not replaced yet, and can't see the state of that server.
+    The sidecar knows that the voter is not replaced yet, but can't see the state of that server. So the
+    status is ``unknown`` instead of ``ok``.
     """
     for peer, seat in state.roster.vacancies.items():
         if seat.failed and peer not in state.members and peer not in state.muted(now):
@@ -310,6 +330,10 @@ def _doubt(pending: Problem) -> Doubt:
 
 
 def _ticket(notices: Notices) -> str:
-    """Return the name ``state_unknown`` if that check fires at this sidecar. Otherwise, an empty text."""
+    """Return the value for ``Doubt.check`` in a doubt about members whose state is unknown.
+
+    If the check ``state_unknown`` fires at this sidecar, its problem says the same as the doubt. The result
+    is then that check's name. Otherwise, it is empty.
+    """
     fires = any(problem.check is STATE_UNKNOWN and problem.own for problem in notices.problems)
     return STATE_UNKNOWN.name if fires else ""

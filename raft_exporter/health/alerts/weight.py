@@ -23,8 +23,8 @@ from raft_exporter.health.problems.problem import Problem
 OUTVOTED: Final = 0.5
 """The value of an alert series for a problem that the other sidecars do not confirm.
 
-A series with this value does not raise the alert of its check, but only RaftReportersDisagree. Unlike other
-values, it does not encode how much the sidecar knows, or how good its text is.
+A series with this value does not raise the alert of its check, but only RaftReportersDisagree. The value is a
+fixed marker, and is not made of the two parts of a :class:`Weight`.
 """
 
 

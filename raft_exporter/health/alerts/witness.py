@@ -36,11 +36,14 @@ class Witness(IntEnum):
 
 
 def witness_of(state: ClusterState, verdict: Verdict, *, started: bool, has_suspected: bool) -> Witness:
-    """Return how much this sidecar knows. ``started`` is whether its wait for the cluster's start is over.
+    """Return how much this sidecar knows about its cluster.
 
-    ``has_suspected`` is whether it suspected an outage just now. If it did, and it lacks the reports of most
-    voters, its level is only ``STARTING``. On slow links, each sidecar sees a leader for a moment now and
-    then, and such a moment must not overrule the other sidecars.
+    ``started`` is whether the sidecar has finished waiting for the cluster to start.
+
+    ``has_suspected`` is whether the sidecar has lately suspected an outage. If so, and if it lacks the
+    reports of most voters, its level is only ``STARTING``, which overrules no other sidecar. The reason is
+    that on slow links, each sidecar sees a leader for a moment now and then. Such a moment must not overrule
+    the other sidecars, which still suspect the outage.
     """
     if state.is_member is False or state.was_removed or state.identities.is_outsider:
         return Witness.NO_MEMBER

@@ -277,9 +277,10 @@ def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
     """Return what the result of the probes says about an offline member."""
     state, member = inputs.state, inputs.state.members[peer]
     if member.evidence.bad_answers or (member is state.own and state.identities.has_proxy):
-        # The probe's outcome is ``BAD_ANSWER`` if a proxy answers at the member's address, but also if the
-        # server is sealed. So if the system has a seal, blame a proxy only if the member's own sidecar
-        # reports, and has not said that it is sealed.
+        # A probe gets a wrong answer (``BAD_ANSWER``) in two cases: a proxy answers at the member's address,
+        # or the server is sealed. If the servers can be sealed, only the member's own sidecar can tell which.
+        # The caller has already handled a member that is reported as sealed. So if that sidecar reports, the
+        # cause is a proxy. If it does not, the cause is unknown.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, inputs.now)
         return PROXY if is_told or not inputs.sidecar.profile.has_seal else None
     if may_lead(inputs, peer):
@@ -287,7 +288,8 @@ def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
     if participation.runs_but_refuses(inputs.voter_input, member):
         return FIREWALL
     if member.evidence.portless and member.detected.reason is Reason.SILENT_FOR_ALL:
-        # Without a port, missing heartbeats are the only evidence. They do not show whether the host is down.
+        # The member's Raft address has no port to probe, so missing heartbeats are the only evidence. They do
+        # not show whether the host is down, so the cause is unknown.
         return None
     return by_reason(inputs, peer)
 
@@ -295,9 +297,11 @@ def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
 def by_reason(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause that follows from the reason for a member's state, such as a refused connection.
 
-    If the process ends or freezes after a stall, the cause is ``STOPPED_AFTER_STALL``, because a restart is
-    then the wrong step. A main loop also pauses during a normal shutdown, so the stall must have lasted for
-    ``gone_after``.
+    A member whose main loop hung before its process ended or froze gets the cause ``STOPPED_AFTER_STALL``.
+    The usual advice would be to start or restart the member, but its disk must be repaired first.
+
+    A main loop also pauses briefly during a normal shutdown. So the hang counts only if it has lasted for
+    ``gone_after`` seconds.
     """
     member = inputs.state.members[peer]
     cause, stalled_since = _BY_REASON.get(member.detected.reason), member.evidence.stalled_since
@@ -377,8 +381,9 @@ def why_lost(inputs: CheckInput, peers: Collection[str]) -> dict[Cause | None, l
 def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause for one missing voter. None if no known cause fits."""
     member, absence = inputs.state.members[peer], inputs.voters[peer].absence
-    # If all voters keep going offline, ``standing.py`` assumes a rolling restart. But a rolling restart does
-    # not lose the quorum. So if the quorum is lost, the repeated failures count as crashes.
+    # A voter that keeps going offline usually has the absence ``REPEATED``. It does not if all other voters
+    # have gone offline too, because ``standing.py`` takes that for rolling restarts. But a rolling restart
+    # never loses the quorum. So while the quorum is lost, such a voter counts as crashing anyway.
     crashes = member.is_flapping(inputs.now) and inputs.quorum is not None and inputs.quorum.lost
     # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before. So
     # such a server does not get the cause ``CRASHES``.

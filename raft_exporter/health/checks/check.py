@@ -85,12 +85,19 @@ class CheckInput:
     sidecar: SidecarStatus
     trends: Trends
     voters: Mapping[str, Voter]
-    """Whether the cluster can rely on each voter. Removed members that are not replaced are included."""
+    """For each voter, by id: whether the cluster can rely on it.
+
+    A voter that the cluster has removed stays in this mapping until it is replaced.
+    """
     faults: MemberFaults = _NO_FAULTS
     commits_nothing: bool = False
     """Whether this node leads and can't commit: the check ``commit_stalled`` fired at the last update."""
     outage_is_named: bool = False
-    """Whether the sidecars last agreed on a problem that says that writes fail, or may fail."""
+    """Whether a check already reports an outage.
+
+    That is so if the previous verdict had a problem during which writes fail, or may fail, such as
+    ``quorum_lost``.
+    """
     other_outage_at: float = NEVER
     """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
 
@@ -181,16 +188,19 @@ class Cause(Struct, frozen=True):
     effect: str = ""
     """The sentence about the effect on writes. If it is empty, the ``effect`` of the check applies."""
     restart_helps: bool = True
-    """Whether ``safe-to-restart`` applies the check's rule about restarts with this cause too.
+    """Whether a restart can repair a problem with this cause.
 
-    False if a restart is not the remedy. For example, a leader behind a firewall need not restart first.
+    If so, ``safe-to-restart`` follows the check's ``restart`` rule, such as "restart the leader first". If
+    not, it ignores that rule. For example, a leader behind a firewall would still be behind it after a
+    restart.
     """
     settles_in: float = SETTLES_IN
     """Seconds for which this cause must last before it replaces the cause of a problem that already fires."""
     is_recovery: bool = False
     """Whether this cause is a normal part of a member's return, such as installing a snapshot.
 
-    While the member is within its time to catch up, such a cause does not replace the cause of the incident.
+    A problem keeps its earlier cause during such a return, for up to ``CATCH_UP_TIME``. For example, n2 was
+    down, and installs a snapshot after its start. The problem's cause is then still that n2 was down.
     """
 
 
@@ -255,7 +265,11 @@ class Need(Struct, frozen=True):
     """The advice for the operator: how to give the sidecar a data source for this evidence."""
     is_met: Callable[[CheckInput], bool]
     without_api: str = ""
-    """Replaces ``setting`` for a sidecar that uses no API, and so no token."""
+    """The advice in place of ``setting`` if the sidecar does not use its node's API.
+
+    ``setting`` often asks for an API token, which would not help such a sidecar. If empty, ``setting``
+    applies.
+    """
 
 
 class CheckDetection(Struct, frozen=True, kw_only=True):
@@ -265,13 +279,16 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
     """
 
     needs: tuple[Need, ...] = ()
-    """What the sidecar has to see for this check."""
+    """The evidence without which a sidecar can't detect the problem, such as each member's log index."""
     can_tell: Callable[[CheckInput, Finding], bool] | None = None
     """Returns whether the sidecar has the evidence that would show the end of an earlier finding.
 
-    Without that evidence, a condition that is false proves nothing, and the problem keeps firing as
-    "unverified". ``needs`` can't decide that: a need is about all members and causes, but a problem rests on
-    one member and one cause.
+    A condition also becomes false if its evidence disappears. For example, n2's log was stalled, and then no
+    source reports that log any more. This function then returns False, and the problem keeps firing as
+    "unverified".
+
+    ``needs`` is too coarse for this decision. It describes the evidence for the whole check, but a finding
+    depends only on the evidence about one member and one cause.
     """
     one_sidecar: bool = False
     """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
@@ -284,9 +301,10 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
     That is true of a problem that is about the leader, or that only the leader's sidecar detects.
     """
     ends_with_sidecar: bool = False
-    """Whether the problem ends as soon as its sidecar stops reporting it, without proof of a repair.
+    """Whether the problem ends as soon as the sidecar that has found it stops reporting it.
 
-    Such a problem describes the sidecar itself, or what the sidecar reaches.
+    Other problems keep firing until a sidecar has proof of the repair. The flag is for problems of the
+    sidecar itself, or of its connections, such as a rejected token.
     """
     warm_up: float = 0.0
     """Seconds that a new sidecar needs to detect the problem. Until then, it reports that it can't tell."""
@@ -303,11 +321,11 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     """
 
     restart: Restart = Restart.ANY
-    """Which members ``safe-to-restart`` allows while the problem fires."""
+    """Which members may be restarted while the problem fires. ``safe-to-restart`` applies this rule."""
     lowers_tolerance: bool = False
-    """Whether the problem explains why a voter does not count for the failure tolerance.
+    """Whether a voter with this problem lowers the failure tolerance, as an offline voter does.
 
-    The problem still has its own alert beside ``quorum_at_risk``.
+    If no tolerance is left, ``quorum_at_risk`` fires too. The problem about the voter keeps its own alert.
     """
     caused_by_restart: bool = False
     """Whether the check can fail while a server stops, starts, joins or catches up.
@@ -334,11 +352,13 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     Such a member can look online to a sidecar that can't see the member's main loop.
     """
     ends_start_wait: bool = False
-    """Whether another sidecar's report of this problem ends this sidecar's wait for the cluster's start.
+    """Whether a new sidecar stops waiting for the cluster's start if this problem fires at another one.
 
-    A new sidecar keeps its problems pending while the cluster may still be starting. If the problem fires at
-    another sidecar, that sidecar has already waited. Checks that affect writes end the wait even without this
-    flag. With the flag, writes can still work, as with ``peer_offline``.
+    A new sidecar keeps its problems pending for a while, because the whole cluster may still be starting. A
+    sidecar at which the problem fires has already waited that long, so the new one need not wait again.
+
+    All checks that affect writes have this effect anyway. The flag is for other checks, such as
+    ``peer_offline``.
     """
     member_is_out: bool = False
     """Whether the member with this problem does no work for the cluster.
@@ -364,7 +384,10 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
     ``alerts/prometheus_series.py`` decides for how long.
     """
     held_longer: int = 0
-    """Seconds that this check adds to the usual time for which an alert is exported after its problem."""
+    """Additional seconds for which this check's alert is still exported after its problem has ended.
+
+    They are added to the usual time, ``HELD``.
+    """
     keep_firing: int = 0
     """The ``keep_firing_for`` in the check's alert rule, in seconds."""
 
@@ -409,9 +432,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     Empty if the problem does not affect writes while the cluster has a leader and a quorum.
     """
     stated_effect: str = ""
-    """The sentence about writes that ends ``summary``, in a check without ``effect``.
+    """The last sentence of ``summary``, if that sentence is about writes and the check has no ``effect``.
 
-    An example is "One more failure stops writes." The title of a notification begins with this sentence.
+    An example is "One more failure stops writes." The title of a notification moves this sentence to its
+    beginning.
     """
     abandoned_step: str = ""
     """Replaces the advice in ``step`` if the cluster was recovered without the member.
@@ -452,7 +476,8 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     def blocks_writes(self, cause: Cause | None) -> bool | None:
         """Return whether the problem, with this cause, proves that writes through most servers fail.
 
-        None: it proves that only if the sidecars of most voters find it.
+        The result None means that one sidecar's finding is not enough. The problem is then a proof only if
+        the sidecars of most voters find it.
         """
         return self.affects_writes and (cause is None or cause.blocks_writes)
 

@@ -44,10 +44,10 @@ _CANT_FORWARD: Final = Cause(
     f"the gossip keys. If those are fine, restart {{member}} {IF_SAFE}.",
     "{member} can't forward requests to the leader.",
 )
-"""The cause for a member that has failed in gossip, and whose forwarded requests are seen to fail too.
+"""The cause for a member that can't forward requests to the leader, and has also failed in gossip.
 
-This cause replaces ``_GOSSIP``, because the failed requests are a fact, and the gossip is only a possible
-reason.
+Such a member gets this cause instead of ``_GOSSIP``. The text names the failed requests first, because they
+were observed. The gossip failure is only a possible reason for them.
 """
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
@@ -109,10 +109,12 @@ _REJOIN: Final = 35.0
 def broken(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding for each working member to which some connection fails, with the cause.
 
-    A leader that has failed in gossip is left out, because ``leader_unresponsive`` reports it.
+    There are three kinds of findings:
 
-    If this node can't forward requests, the finding about that is added only if nothing else explains it: no
-    connection is known to fail, and this node has not failed in gossip itself.
+    - A follower has failed in gossip. For the leader, ``leader_unresponsive`` reports that instead.
+    - Other nodes can't connect to a member.
+    - This node can't forward requests to the leader. This finding is left out if there is a better
+      explanation: a finding of the second kind, or a gossip failure of this node.
     """
     explained = [*_with_known_cause(inputs)]
     in_gossip = [peer for peer in failed_in_gossip(inputs) if peer != inputs.leader.id]
@@ -240,7 +242,8 @@ def _with_known_cause(inputs: CheckInput) -> Iterator[Finding]:
 def can_tell(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the data source that showed an earlier finding still works.
 
-    Only the node's API shows gossip and forwarding, so a finding with such a cause needs a recent status.
+    If the finding is about gossip or about forwarded requests, that source is the node's API. The node must
+    then have sent a status lately. For any other finding, the answer is yes.
     """
     of_server = _GOSSIP, _CANT_FORWARD, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
     return inputs.status is not None or finding.cause not in of_server
@@ -264,7 +267,8 @@ def _failed_connections(inputs: CheckInput) -> Iterator[Finding]:
         is_cut = inputs.now - max(evidence.host_at, evidence.armed_at) >= state.thresholds.alone_after
         if has_answered_before and is_cut and evidence.unanswered:
             yield _one_way(inputs, peer)
-    # If this node has no leader, it is itself the one behind the firewall, and blames no other member.
+    # Also report the members that look failed from here, but are known to work. Skip that if this node has no
+    # leader: the firewall is then in front of this node, and the other members are not to blame.
     if inputs.leader.exists is not False:
         for peer, member in inputs.failing.items():
             if inputs.is_refuted(peer) or participation.runs_but_refuses(inputs.voter_input, member):
@@ -295,7 +299,8 @@ def unreachable_leader(inputs: CheckInput) -> Iterator[Finding]:
     contacts = (received.members.get(leader) for received in reports.values())
     own = state.members[leader].unconnected_for(thresholds, inputs.now)
     if own is None and not any(contact and contact.unconnected is not None for contact in contacts):
-        # No sidecar fails to connect at present, and old reports alone prove nothing.
+        # Neither this sidecar nor any recent report shows a failed connection to the leader. The count below
+        # also uses older reports, which alone prove nothing.
         return
     recent = {state.node.id, *reports}
     failing = {
@@ -310,8 +315,10 @@ def unreachable_leader(inputs: CheckInput) -> Iterator[Finding]:
         # Wait for a possible failover. If the leader can't open connections either, the followers replace it
         # within this time, and no page is needed.
         wait = max(_UNREACHABLE_AFTER, 4 * thresholds.heartbeat_timeout)
-        # Failures from before this finding count for half of the wait at most. They can be out of date: after
-        # a partition is repaired, a report can arrive before its sidecar has probed the leader again.
+        # Date the finding back to when the connections began to fail, but by half of ``wait`` at most. With a
+        # wait of 10 s, the finding must then last for at least 5 s more. The reason is that a reported
+        # failure can be out of date: after a partition is repaired, a report can arrive before its sidecar
+        # has probed the leader again.
         since = max(inputs.now - min(*failing.values(), wait / 2), state.node.leader_since)
         yield Finding(peer=leader, since=since, raise_after=wait, cause=PORT_OF_LEADER)
 

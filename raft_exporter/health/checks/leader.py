@@ -45,8 +45,8 @@ _NEW_SIDECAR: Final = 35.0
 _NEEDS_KEYS: Final = 2.0
 """Seconds until ``writes_unknown`` fires at a new sidecar whose server is waiting for the unseal keys.
 
-The short delay does no harm if only this server is sealed: a sidecar that sees a leader overrules the problem
-in Prometheus.
+The delay is short, although this may be the only sealed server. In that case, another sidecar sees a leader.
+The Prometheus rule then believes that sidecar, and does not page.
 """
 
 
@@ -128,8 +128,9 @@ def _leaders_keep_failing(inputs: CheckInput) -> bool:
 def _why_no_leader(inputs: CheckInput) -> Finding:
     """Return a finding with the first cause that fits a missing leader. It has no cause if none fits."""
     state, has_seal = inputs.state, inputs.sidecar.profile.has_seal
-    # If entries are committed although no leader is named, Raft has elected a leader. The proof takes two
-    # commits, because the last packet of the old leader can arrive at any time.
+    # If entries are committed, Raft has elected a leader, even though the node names none. One commit is no
+    # proof, because it may come from a late packet of the old leader. So test the time of the commit before
+    # the last one.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in inputs.voters if (peer, Sign.DISK_WAS_FULL) in inputs.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
@@ -145,7 +146,11 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
 
 
 def _with_sign(inputs: CheckInput) -> Finding | None:
-    """Return a finding with the first cause in ``PREVENT_ELECTIONS`` that is observed, and its voters."""
+    """Return a finding if a sidecar observes a fault that can prevent elections. Otherwise, None.
+
+    An example is an expired certificate. The finding has the first such cause in ``PREVENT_ELECTIONS``, and
+    names the voters at which it is observed.
+    """
     for cause in PREVENT_ELECTIONS:
         if voters := [peer for peer in inputs.voters if causes.observed(inputs, peer) is cause]:
             return Finding(cause=cause, members=voters, detail=causes.details(inputs, voters))
@@ -292,8 +297,9 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
     if since is None or leader is None or leader not in inputs.state.members:
         return
     free_since = max(inputs.state.node.leader_since, inputs.other_outage_at)
-    # The finding appears only when it is due, and is never pending. All causes of this check share one timer,
-    # so the other causes would inherit its start, and fire too early.
+    # Wait here, and then yield a finding that fires at once. A pending finding would start the timer that all
+    # causes of this check share. If another cause appeared during the wait, it would take over that running
+    # timer, and fire too early.
     if inputs.now - since >= _FAILOVER and inputs.now - free_since >= _TAKES_OVER:
         yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
 
@@ -331,13 +337,15 @@ def _unserved(inputs: CheckInput) -> Iterator[Finding]:
     if inputs.failing and inputs.sidecar.api_may_wait:
         return
     since = max(node.unserved_since, own.detected.since)
-    # The request has been unanswered for longer than a busy leader needs, and that result is recent.
+    # ``requested_at`` is when a source last reported whether the server serves requests. ``waits`` is true if
+    # that report is recent, and a request had by then waited for longer than a busy leader needs.
     waits = node.requested_at - since >= _SLOW_ANSWER and inputs.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, inputs.now) in {None, node.id}:
         cause = _AUDIT if inputs.sidecar.profile.has_seal else None
         if state.is_api_down:
             cause = _API_DOWN
-        # Each answer advances ``since``. Passing it as ``progress`` restarts the timer of the problem.
+        # ``since`` moves forward each time the server answers. A growing ``progress`` restarts the wait until
+        # the problem fires. So the problem fires only if the server answers nothing for the whole wait.
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
@@ -504,12 +512,13 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
 
 
 def _sees_enough(inputs: CheckInput) -> bool:
-    """Return whether ``writes_unknown`` is unnecessary, although no sidecar names a leader.
+    """Return whether the page ``writes_unknown`` can be left out, although no sidecar names a leader.
 
     That is so in two cases:
 
-    - Another check already reports the outage.
-    - A quorum of voters works, in a set-up whose data sources never show a leader.
+    - Another check, such as ``quorum_lost``, already reports the outage.
+    - A quorum of voters works, and the sidecar's data sources never show who leads. An example is a sidecar
+      that has only the probes.
     """
     quorum, own = inputs.quorum, inputs.state.own
     if quorum is None:

@@ -51,7 +51,10 @@ _BEHIND: Final = 15.0
 """Seconds by which a follower's log may be behind the leader's before the follower counts as lagging."""
 
 _RELAYED: Final = 10.0
-"""Seconds that a new sidecar needs to learn from the others which problems may not have ended yet."""
+"""Seconds after a sidecar's start until its report can prove that a hung state machine works again.
+
+A new sidecar needs this long to learn from the others' reports which problems were open before its start.
+"""
 
 _WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
@@ -59,16 +62,21 @@ _WITHOUT_ENTRIES: Final = 9.5
 Some followers report their log only every 5 s. With this value, three reports with the same index, which span
 10 s, are enough to detect the stall.
 
-After failures, the leader waits for up to 10.24 s before it sends entries to a follower again. That pause
-raises no false alert, because a follower that returns is online only after 3 T (T is the HeartbeatTimeout,
-from 0.3 to 1 s). After an interruption of less than T, the leader waits much less.
+A healthy follower can also get no entries for a while: after failed attempts, the leader waits for up to
+10.24 s before it sends again. That is longer than this value, but raises no false alert:
+
+- After an absence, the time counts only from when the follower is online again. That is 3 T after its return
+  (T is the HeartbeatTimeout, from 0.3 to 1 s), so less than 9.5 s of the leader's wait remain.
+- After an interruption of less than T, the leader waits much less.
 """
 
 
 def _in_state(inputs: CheckInput, states: Collection[State]) -> Iterator[Finding]:
     """Yield a finding for each member that is in one of these states, with its cause.
 
-    A member is left out if it is proven to work in Raft, or if a firewall of this host may explain its state.
+    A member is left out if only this sidecar's probes may be at fault. That is so if the member is proven to
+    work, for example because it stores new entries. It is also so if a firewall on this host may block the
+    probes.
     """
     for peer, member in inputs.failing.items():
         detected = member.detected
@@ -215,7 +223,10 @@ def _replication_stalled(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _can_tell_replication(inputs: CheckInput, finding: Finding) -> bool:
-    """Return whether a member's log is known to have caught up or to grow, or it installs a snapshot."""
+    """Return whether the sidecar has evidence that a member's stalled replication works again.
+
+    Any of these is enough: the member's log grows, the log has caught up, or the member installs a snapshot.
+    """
     member, behind = inputs.state.members[finding.peer], inputs.trends.log.behind.get(finding.peer)
     grows = inputs.now - member.log_grew_after < _WITHOUT_ENTRIES
     installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT

@@ -199,9 +199,10 @@ WORKING_CODE: Final = Need(
     "report this bug, with the error in the sidecar log",
     lambda _: True,
 )
-"""Stands for the missing result of a check whose condition has raised an exception.
+"""A placeholder for a check whose condition has raised an exception, and so has no result.
 
-``doctor`` and the API list it like evidence for which the sidecar lacks a data source.
+It is a ``Need`` only so that ``doctor`` and the API can list such a check among those that lack evidence. Its
+advice is to report the bug.
 """
 EXPECTED_VOTERS: Final = Need(
     "expected_voters",

@@ -106,9 +106,9 @@ NODE_REMOVED: Final = HealthCheck(
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(
-        # /sd lists only members, so Prometheus scrapes this sidecar again only when its node has rejoined. If
-        # the alert were still exported after its problem, Prometheus would first see it then, after the
-        # repair.
+        # The service discovery endpoint /sd lists only members. So Prometheus does not scrape this sidecar
+        # until its node has rejoined. If the alert were still exported after the node has rejoined,
+        # Prometheus would see it for the first time then, and would raise it after the repair.
         is_held=False,
     ),
 )
@@ -133,9 +133,9 @@ def _address_changed(inputs: CheckInput) -> Iterator[Finding]:
     ):
         return
     detail = f"It uses {address}, but the Raft configuration has {own.server.address}."
-    # If a leader reaches this node at the configured address, the two addresses are only different spellings,
-    # and there is no problem. If this node is the leader itself, the probes of its own sidecar test the
-    # configured address.
+    # Two different addresses can mean the same host, such as a name and its IP address. So report the
+    # difference only with a further sign of a fault. For example, this node has no leader. Or it is the
+    # leader, and its own sidecar's probes of the configured address fail.
     leads_unreachable = inputs.state.role(inputs.now) is Role.LEADER and (
         own.evidence.unanswered or own.evidence.refusals
     )
@@ -327,7 +327,8 @@ def _may_lack_tokens(inputs: CheckInput) -> bool:
         return True
     if log.is_catching_up(own) or (log.behind.get(own) or 0.0) > CAUGHT_UP:
         return True
-    # After a reboot of its host, only the other sidecars know that the server has been away.
+    # If the whole host has rebooted, this sidecar is new too, and does not know that its server was away. So
+    # also ask whether another sidecar reports this server as catching up.
     reported = (
         voter for received in inputs.voter_input.credible.values() for voter in received.assessment.voters
     )
@@ -471,8 +472,9 @@ STATE_UNKNOWN: Final = HealthCheck(
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(
-        # The rule of this alert does not fire while RaftExporterDown fires. If this alert were still exported
-        # after its problem, it would begin when RaftExporterDown ends, after the repair.
+        # End this alert together with its problem. Its Prometheus rule is suppressed while RaftExporterDown
+        # fires. If the series were still exported when RaftExporterDown ends, the alert would start then,
+        # after the repair.
         is_held=False,
     ),
 )

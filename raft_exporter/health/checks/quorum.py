@@ -53,9 +53,10 @@ _PROMOTION: Final = 45.0
 _NO_CRASH: Final = frozenset(
     {causes.SEALED, causes.HOST_SILENT, causes.FIREWALL, *causes.of_failure(Failure.MEMBERSHIP)}
 )
-"""The causes of a missing voter that a crash loop (``CRASHES``) of another voter never hides.
+"""The causes of a missing voter that the advice for a crash loop does not repair, such as a seal.
 
-The advice for a crash does not repair them.
+If one missing voter keeps crashing, ``CRASHES`` usually counts as the cause for all of them. That does not
+apply if another missing voter has one of these causes. See :func:`_common`.
 """
 
 
@@ -223,7 +224,8 @@ QUORUM_LOST: Final = HealthCheck(
     causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
     meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
-        # This page must outlast, and so inhibit, the problems that new sidecars find during the repair.
+        # Sidecars that start during the repair can find further problems for a moment. This page keeps firing
+        # for 15 s more, so that it still inhibits their alerts.
         keep_firing=15,
     ),
 )
@@ -270,8 +272,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     detection=CheckDetection(one_sidecar=True, warm_up=20.0),
     delivery=CheckDelivery(
         omits_writes_sentence=True,
-        # This page must outlast the RaftQuorumAtRisk that it inhibits. That alert ends only when the server
-        # votes again.
+        # This page inhibits RaftQuorumAtRisk, and must end after it, or Alertmanager would send that page.
+        # RaftQuorumAtRisk ends only when the server from the separate cluster has rejoined, and votes again.
         held_longer=45,
     ),
 )
@@ -304,10 +306,14 @@ def remaining_voters(inputs: CheckInput) -> set[str]:
 def _quorum_at_risk(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if one more failure would stop writes, although the cluster is meant to tolerate one.
 
-    There are three cases: voters are missing; voters have left, so that fewer than three remain; or broken
-    links would prevent the next election.
+    There are three cases:
 
-    A voter with an override uses up failure tolerance, but does not raise the problem by itself.
+    - Voters are missing.
+    - Voters have left the cluster, so that fewer than three remain.
+    - Broken links would prevent the next election.
+
+    A voter with an override counts as unavailable, but raises no finding by itself. For example, n1 of five
+    voters is stopped with an override. There is a finding only if n2 goes missing too.
     """
     state, quorum = inputs.state, inputs.quorum
     if quorum is None or quorum.lost:
@@ -353,8 +359,9 @@ def _missing_voters(inputs: CheckInput, missing: Mapping[str, Absence], beyond_t
     """
     late = [peer for peer, absence in missing.items() if absence is Absence.NOT_FOLLOWING]
     if len(late) <= beyond_tolerance and len(late) < len(missing):
-        # Do not name the voters that merely do not follow the leader. Either they only need a moment after an
-        # election, or writes fail, and then the outage pages.
+        # The other missing voters already use up the failure tolerance, so leave out those that run but do
+        # not follow the leader. After an election, such a voter may only need a moment. If it stays away and
+        # writes fail, the alert about that outage pages.
         missing = {peer: absence for peer, absence in missing.items() if peer not in late}
         beyond_tolerance -= len(late)
     thresholds, by_cause = inputs.state.thresholds, causes.why_lost(inputs, missing)
@@ -399,11 +406,15 @@ def _is_next(inputs: CheckInput, peer: str) -> bool:
 
 
 def _separated_voters(inputs: CheckInput, voters: set[str], quorum: int) -> Iterator[Finding]:
-    """Yield a finding about the ends of broken links, if the next election could fail because of them."""
+    """Yield a finding if some voters can't reach each other, so that the next election could fail.
+
+    The finding names the voters at both ends of each broken link.
+    """
     broken = links.broken_links(inputs.voter_input, voters) if inputs.faults.partitioned else {}
     if broken and not links.survives_any_failure(voters, broken, quorum) and not _may_be_one_way(inputs):
-        # The problem starts at the break of the link only if no voter is missing. Otherwise, the link can be
-        # older than the failure that makes it matter.
+        # If all voters work, the broken links alone cause the risk, so the problem began when the last one
+        # broke. If a voter is missing, a link may have broken long before without any risk. The problem then
+        # begins now.
         since = inputs.now - min(broken.values()) if voters == inputs.voters.keys() else None
         yield Finding(
             since=since, extra_wait=_LINK_REPAIR, cause=_BROKEN_LINK, members=sorted(set().union(*broken))
@@ -413,8 +424,9 @@ def _separated_voters(inputs: CheckInput, voters: set[str], quorum: int) -> Iter
 def _may_be_one_way(inputs: CheckInput) -> bool:
     """Return whether a broken link may still work in the other direction, which is enough for an election.
 
-    The sidecar at one end may lack the report from the other end. The leader's sidecar has both reports, so
-    the link counts as broken only if that sidecar finds ``quorum_at_risk`` too.
+    For example, n2 can't connect to n3, and so n2's sidecar may lack the report that says whether n3 can
+    connect to n2. The leader's sidecar has the reports of both. So the link counts as broken in both
+    directions only if the leader's sidecar finds ``quorum_at_risk`` too.
     """
     of_leader = links.recent_reports(inputs.voter_input).get(inputs.leader.id or "")
     if of_leader is None:

@@ -49,16 +49,18 @@ def too_small(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _too_small(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield the finding of :func:`too_small`, without its members.
+    """Yield a finding if the cluster has too few voters. :func:`too_small` adds the voters that have left.
 
-    There are three cases: ``cluster.expected_voters`` is set; a server waits for its promotion to voter; or
-    the cluster is smaller than it was before, or than ``bootstrap_expect`` suggests.
+    If ``cluster.expected_voters`` is set, only that number counts. Otherwise, there are two cases:
+
+    - A server is waiting for its promotion to voter.
+    - The cluster has fewer voters than it had before, or than ``bootstrap_expect`` suggests.
     """
     state, configured = inputs.state, inputs.state.roster.configured
     opinion, voters = state.node.opinion, len(state.members.voters)
     non_voters = [peer for peer, member in state.members.items() if not member.is_voter]
-    # A non-voter does not count as waiting for a promotion if it is still joining, is leaving, or has an
-    # alert of its own.
+    # ``waiting`` are the non-voters that are ready for a promotion, but have not got it. That excludes a
+    # server that is not online (it has an alert of its own), is still catching up, or has an override.
     arriving = {*inputs.failing, *inputs.trends.log.returning, *state.overrides}
     waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
     if configured is not None:
@@ -67,8 +69,9 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and inputs.leader.exists and arriving.isdisjoint(non_voters):
-        # A sidecar that started after the removal of a failed voter knows only that this voter has left. If
-        # another sidecar reports that voter as offline, that problem already explains the missing voter.
+        # Yield nothing if another sidecar reports ``peer_offline`` for a failed voter that was removed: that
+        # problem already explains the missing voter. This sidecar may not find that problem itself. If it
+        # started after the removal, it knows only that the voter has left.
         failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
         if any(_is_reported_offline(inputs, peer) for peer in failed):
             return

@@ -28,18 +28,22 @@ class Elections:
         self._led_since: float | None = None
         """Since when the present leader is known. None without a leader."""
         self._lasted_at = NEVER
-        """When there last was a lasting leader."""
+        """The last time at which the cluster had a stable leader: one in office for ``_LASTING`` or more."""
         self._missing = 0.0
-        """The seconds without a leader that serves requests, since the last lasting leader."""
+        """The total seconds in which no leader served requests, since the last stable leader."""
         self._first_gap = 0.0
-        """The seconds without a leader before the first new one was elected. It is 0 until that election."""
-        self._unserved = 0.0
-        """The seconds in which the present leader served no requests. They are included in ``_missing``.
+        """The seconds from the loss of the last stable leader until the first election after it.
 
-        ``keep_failing`` counts this time only after that leader has failed.
+        The value is 0 until that election has taken place.
+        """
+        self._unserved = 0.0
+        """The seconds for which the present leader has been in office without serving requests.
+
+        They are a part of ``_missing``. ``keep_failing`` subtracts them while this leader is in office, so
+        they count only if this leader fails too.
         """
         self._changes = self._short_lived = 0
-        """The number of all leader changes, and of those since the last lasting leader."""
+        """``_changes`` counts all leader changes. ``_short_lived`` counts those since a leader was stable."""
         self._first_change_at = self._last_change_at = NEVER
         self.changing_since: float | None = None
         """Since when leaders keep replacing each other within seconds. None if that is not happening.
@@ -56,8 +60,9 @@ class Elections:
             self._led_since, self._last_change_at = None, now
             if self._short_lived >= _MANY and now - self._first_change_at >= _OUTAGE:
                 self.changing_since = self._first_change_at
-        # Reset the count of short-lived leaders after ``_OUTAGE`` seconds without a leader change. Waiting
-        # for a lasting leader is not enough, because a node that is down never sees one.
+        # :meth:`update` resets the count of short-lived leaders when a leader has stayed in office. A node
+        # that is down never sees such a leader. So also reset the count after ``_OUTAGE`` seconds without a
+        # leader change.
         elif now - self._last_change_at >= _OUTAGE:
             self._short_lived, self.changing_since = 0, None
         self._changes = total
@@ -67,13 +72,19 @@ class Elections:
     ) -> None:
         """Record the ``leader`` at the time ``now``. The node has named it since ``leader_since``.
 
-        A leader that ``may_have_restarted`` counts as missing. A leader is lasting after 5 s if it ``serves``
-        requests. Otherwise it needs 20 s, because an API can name a server that then fails to become active.
-        If the leader still serves nothing after 20 s, the checks for an unresponsive leader have fired.
+        A new leader ends the outage only when it has proven to be stable:
+
+        - If it ``serves`` requests, that takes 5 s.
+        - If it does not, that takes 20 s, because an API can name a server that then fails to become active.
+          A leader that serves nothing for longer is left to the checks for an unresponsive leader, which have
+          fired by then.
+
+        If the leader ``may_have_restarted``, and so lost its leadership, the cluster counts as having no
+        leader.
         """
         elapsed = 0.0 if self._updated_at is None else now - self._updated_at
-        # The first gap without a leader ends when a new leader is elected, even if that leader is already
-        # down again.
+        # A new leader was elected since the last stable one. If it is the first, the time without a leader so
+        # far becomes ``_first_gap``. That applies even if the new leader is already down again.
         if leader.exists and leader_since > self._lasted_at:
             self._first_gap = self._first_gap or self._missing
         if not leader.exists or may_have_restarted:
@@ -91,14 +102,17 @@ class Elections:
 
     @property
     def keep_failing(self) -> bool:
-        """Whether the cluster has been without a leader for another 20 s after a short-lived one.
+        """Whether a new leader has failed within seconds, and the outage has gone on for another 20 s.
 
-        The gap before the first new leader does not count. One further election takes less than 20 s, so it
-        is not enough.
+        The 20 s are the total time without a leader since the first new leader was elected. A single further
+        election takes less than that, so one short-lived leader alone does not make this true.
         """
         return self._missing - self._unserved - (self._first_gap or self._missing) >= _OUTAGE
 
     @property
     def has_unproven_leader(self) -> bool:
-        """Whether there is a new leader after an outage of 20 s or more, but it has not lasted yet."""
+        """Whether a leader was just elected after an outage of 20 s or more, and may still fail again.
+
+        That ends when the leader has proven to be stable, usually after 5 s in office.
+        """
         return self._led_since is not None and self._missing >= _OUTAGE

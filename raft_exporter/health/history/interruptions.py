@@ -33,12 +33,14 @@ _CALM: Final = 60.0
 
 
 class Interruptions:
-    """The recent interruptions, and whether they recur.
+    """Remembers the recent interruptions of writes, and decides whether they recur.
 
-    Their length alone does not separate a fault from routine work: three hard reboots of the leader block
-    writes for about as many seconds as two minutes of pauses. Their number does, because a rolling restart
-    interrupts the writes at most once for each voter. So three voters need five interruptions, and five
-    voters need seven.
+    The decision rests on their number. A rolling restart interrupts the writes at most once for each voter,
+    and two more interruptions than that count as a fault. So the limit is five interruptions in a cluster of
+    three voters, and seven in a cluster of five.
+
+    Their total length alone would not tell a fault from routine work. Three hard reboots of the leader block
+    writes for about as many seconds as two minutes of repeated pauses do.
     """
 
     def __init__(self) -> None:
@@ -53,9 +55,9 @@ class Interruptions:
         ``since`` is the start of the present interruption, or None without one. ``voters`` is the number of
         voters in the cluster.
 
-        ``paged_at`` is when a different check last paged for an outage. Interruptions that began before then
-        raise no second page, because the second page would outlast the first one, and arrive after the
-        repair. For example, a disk that keeps hanging only raises ``leader_stalled``.
+        ``paged_at`` is when a different check last paged for an outage. Only interruptions that began after
+        that time count toward a new page. For example, a leader's disk keeps hanging, and ``leader_stalled``
+        pages. A page about the same interruptions would outlast that one, and would arrive after the repair.
         """
         spans = self._spans
         if since is not None:

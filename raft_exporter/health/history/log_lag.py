@@ -51,9 +51,10 @@ Some followers report their index only to the leader, every 5 s, and the sidecar
 """
 
 _STARTED: Final = 15.0
-"""Seconds after its return until a member whose log was never known counts as caught up.
+"""Seconds after which a returning member counts as caught up, if the sidecar has never seen its log.
 
-By then, the member gets entries or a snapshot, because the leader waits up to 10 s before it sends again.
+The leader waits for up to 10 s before it sends to a failed follower again. So after this time, the member is
+at least receiving entries or a snapshot.
 """
 
 
@@ -79,13 +80,17 @@ class LogHistory:
         """For each member that has not caught up: when it was last down or new, or began a snapshot."""
         self._catching_up: set[str] = set()
         self._had_log: set[str] = set()
-        """The members whose log index is known, or was known when they went down."""
+        """The members whose log index the sidecar can see, or could see until they went down.
+
+        If such a member returns and its log index stays unknown, it may have lost its data.
+        """
         self.needing_snapshot: set[str] = set()
         """The ``returning`` members that install a snapshot, or whose log index shows that they need one."""
         self.behind: dict[str, float | None] = {}
-        """By member id, how many seconds its last reported log was behind the leader's, at most 60.
+        """For each member, by id: how many seconds its log is behind the leader's, at most 60.
 
-        None if that is unknown: an old index proves nothing, and neither does one from before a restart.
+        The value is None if the lag is unknown. For example, the member's last log index is more than
+        ``_REPORTED`` seconds old, or is from before the member's restart.
         """
 
     def update(self, logs: LogPositions, now: float) -> None:
@@ -243,13 +248,17 @@ class LogHistory:
         return max(last - first, 0) / (end - start)
 
     def _behind(self, member: Member, at: float) -> float | None:
-        """Return how far the last known log of a member is behind that of the leader at the time ``at``."""
+        """Return by how many seconds a member's log is behind the leader's. None if that is unknown.
+
+        The result is the time from when the leader first had an entry that the member lacks, until ``at``.
+        """
         index = member.last_log_index
         if index is None or not self._samples:
             return None
         behind = max(at - self.exceeded_at(index, at), 0.0)
-        # If the leader was already ahead in the oldest sample, the real lag can be much longer. A small
-        # result then proves nothing, so the lag is unknown.
+        # The lag can be measured only back to the oldest sample. If the member lacked entries even then, the
+        # real lag can be much longer. For example, a history of 2 s shows a lag of 2 s at most. Such a result
+        # must not count as caught up, so return None.
         return None if behind <= CAUGHT_UP and index < self._samples[0][1] else behind
 
 

@@ -32,7 +32,11 @@ class ProbedWrites(Struct, frozen=True):
     none_works_since: float | None = None
     """Since when at least one probe fails or is slow, while no probe through any other voter works."""
     worked: tuple[float, float] | None = None
-    """For the probes that work at present: since when any of them works, and when one last succeeded."""
+    """Two times about the probes that work at present, or None if no probe works.
+
+    The first is the earliest time since which one of them has been working. The second is the time of the
+    latest successful write.
+    """
 
     @property
     def fail(self) -> bool:
@@ -91,7 +95,11 @@ def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
 
 
 def _since_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> float | None:
-    """Return since when enough of these probes fail to show an outage of the cluster. None: too few fail."""
+    """Return when the outage began that the ``failing`` probes show. None if too few of them fail.
+
+    :func:`_are_most` decides how many failing probes show an outage. The probes that have failed for longest
+    count first.
+    """
     oldest_first = sorted(failing, key=lambda probe: probe.since)
     for count in range(1, len(failing) + 1):
         if _are_most(oldest_first[:count], voters, abstentions):
@@ -120,8 +128,9 @@ def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> b
 def _start(failing: Sequence[VoterProbe]) -> float:
     """Return when these probes began to fail together.
 
-    The result is the time of the first failure after the last success of any of them. For example, if n3 has
-    been down for an hour, the outage begins with the first probe that fails through n2.
+    Take the last time at which any of these probes still worked. The result is the first failure after that
+    time. For example, the probe through n3 has failed since 11:00, and the one through n2 worked until 12:00.
+    The result is then the first failure through n2, just after 12:00.
     """
     last_good = max(probe.since if probe.worked_at is None else probe.worked_at for probe in failing)
     return min((probe.since for probe in failing if probe.since >= last_good), default=last_good)

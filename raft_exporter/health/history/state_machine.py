@@ -13,7 +13,10 @@ class ApplyProgress:
         None: no entry is known to wait.
         """
         self.has_worked = False
-        """Whether the state machine was idle or made progress since its queue length was last unknown."""
+        """Whether the state machine has been seen working: its queue was empty, or it made progress.
+
+        This becomes False again whenever the length of the queue is unknown.
+        """
         self._last: tuple[int, int] | None = None
         """The queue length and the applied index at the previous update."""
         self._worked_at = 0.0

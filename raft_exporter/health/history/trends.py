@@ -29,7 +29,7 @@ CHURN: Final = 900.0
 """The window, in seconds, in which leader changes are counted."""
 
 _DROPPING: Final = 60.0
-"""Seconds for which an observation that the observer has dropped counts as a problem."""
+"""Seconds for which the problem lasts after the Go observer has reported dropped observations."""
 
 _RECENT: Final = 600.0
 """Seconds for which a single error of the database counts as a problem."""
@@ -106,7 +106,8 @@ class Trends:
 
         ``paged_at`` is when a check last paged for an outage: see :meth:`Interruptions.update`.
         """
-        # Leader changes are not counted during an isolation. Afterwards, they all count as one change.
+        # While this node is isolated, the count of leader changes is not updated. If the node's counter has
+        # grown in that time, that counts as one change when the isolation ends.
         if not state.isolated:
             self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
         self.voters.update(len(state.members.voters), now)
