@@ -359,7 +359,8 @@ class Sidecar:
             if self.health.exported.series:
                 origin = self._origin(self._better_url() or self._own_url())
                 alerts = alerts_of(self.health.exported, self.state, origin, now, wall)
-        # This alert has no URL: finding it reads the cluster state, which may be what has failed.
+        # The alert about an internal error gets no link to a sidecar. Choosing that link reads the cluster
+        # state, and reading the cluster state may be what raises the error.
         if self._recent_errors.is_active(self._real()):
             alerts.append(internal_error_alert(self._origin(""), self._host, wall))
         return alerts

@@ -29,9 +29,10 @@ from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.problems.problem import Problem
 
 _SETTLED: Final = 20.0
-"""Seconds, plus one HeartbeatTimeout, for which a member must be back before its maintenance ends.
+"""Seconds for which a restarted member must be healthy again before its maintenance ends.
 
-Within this time, Prometheus scrapes the end of the member's problems at all sidecars.
+One HeartbeatTimeout is added to this time. The wait lets Prometheus scrape all sidecars, and see that the
+member's problems have ended, while those problems are still muted.
 """
 
 _Identity: TypeAlias = tuple[str, float]
@@ -54,9 +55,10 @@ def own_overrides(state: ClusterState) -> tuple[ReportedOverride, ...]:
 
 
 def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
-    """Return the overrides of this sidecar, and the mutes: overrides that only other sidecars have.
+    """Return the overrides of this sidecar, and those that it knows only from other sidecars' reports.
 
-    A mute counts even while the sidecar that has the override does not answer.
+    An override of the second kind is called a mute. It stays in effect even while the sidecar that reported
+    it does not answer.
     """
     overrides = (*own_overrides(state), *(mute.override for mute in state.mutes.active(now)))
     expected = state.expected
@@ -130,11 +132,14 @@ class Maintenance:
         }
 
     def _requests(self, state: ClusterState, active: Iterable[ReportedOverride]) -> list[ReportedOverride]:
-        """Return the overrides that compete for the reservation: the ``active`` ones, and some late ones.
+        """Return the overrides whose members compete for the next restart.
 
-        If the clock of the host that set a shared override is behind, this sidecar's copy expires too early.
-        Normally, that host's report keeps the override active here. While that report is late, the override
-        counts for up to ``CLOCK_DIFFERENCE`` more seconds.
+        These are the ``active`` overrides. An override that was active within the last ``CLOCK_DIFFERENCE``
+        seconds counts too, if the last report of another sidecar still lists it.
+
+        The reason is that clocks can differ. Suppose that an override was set on n1, whose clock is behind.
+        This sidecar's copy of the override then expires too early, and only n1's report keeps it active here.
+        If that report is late, the override must not lose its reservation.
         """
         late = (
             override
@@ -160,13 +165,17 @@ class Maintenance:
         # member.
         if self.reserved and named.total() - named[self.reserved] <= voters - majority(voters):
             return
-        # If no sidecar has chosen yet, wait until overrides that were set at the same moment have reached all
-        # sidecars. They then choose the same member.
+        # If no sidecar has chosen a member yet, wait for ``suspect_after`` first. Two overrides may have been
+        # set at the same moment on different hosts. After the wait, all sidecars know both, and so choose the
+        # same member.
         if named or now - min(self._starts.values()).at >= state.thresholds.suspect_after:
             self.reserved = max(waiting, key=lambda peer: named[peer])
 
     def _choices(self, state: ClusterState, now: float) -> dict[str, str | None]:
-        """Return the member that each voter's sidecar names. None: that sidecar accepts any member."""
+        """Return, by voter, the member for which that voter's sidecar has reserved the next restart.
+
+        The value is empty if the sidecar has reserved none, and None if it accepts the restart of any member.
+        """
         reports = state.reports.credible(state.thresholds, now)
         choices = {peer: received.assessment.reserved for peer, received in reports.items()}
         choices[state.node.id or ""] = self.reserved
@@ -186,7 +195,11 @@ def _active(state: ClusterState, now: float) -> list[ReportedOverride]:
 
 
 def _shared(reports: Iterable[ReceivedReport]) -> Iterator[ReportedOverride]:
-    """Yield the overrides in the reports of sidecars that share their overrides, and so report no mutes."""
+    """Yield the overrides in the reports that list no mutes.
+
+    A sidecar that can't share its overrides, as without a token, lists them as mutes in its report.
+    :func:`all_overrides` already returns those.
+    """
     sharing = (received for received in reports if not received.report.muted)
     return (override for received in sharing for override in received.assessment.overrides)
 

@@ -20,10 +20,11 @@ from raft_exporter.health.problems.problem import Phase, Problem
 
 
 class OutageWatch:
-    """Records the times of the last outage, whether it was proven or only suspected.
+    """Records the times of the last outage, including an outage that only this sidecar suspects.
 
-    A wrong suspicion, as at a sidecar that is cut off, delays no page. The sidecars that have seen the
-    cluster work report an earlier start of each absence, and the earliest start wins.
+    An outage restarts the grace period of the voters that are away. A sidecar that is cut off can suspect an
+    outage wrongly, but that delays no page about those voters. The other sidecars report the real, earlier
+    time at which each voter went away, and the earliest reported time counts.
     """
 
     def __init__(self) -> None:
@@ -53,9 +54,9 @@ class OutageWatch:
         is_proven = any(problem.pages and problem.blocks_writes for problem in firing)
         self.is_suspected = not is_proven and any(_suggests_outage(inputs, problem) for problem in firing)
         self._has_seen_leader |= bool(inputs.leader.exists or inputs.voter_input.any_leader)
-        # The first leader ends a cold start, which counts as an outage that has paged. A leader does not
-        # count as the end of a cold start while this server is still down: the cluster may then have had a
-        # leader all the time.
+        # In a cold start, this sidecar may have started during an outage. Treat that time as an outage that
+        # has paged, and that ends with the first leader. This requires that the sidecar's own server is up
+        # when the leader appears. If it is still down, the cluster may have had a leader all the time.
         has_started = self.is_cold_start and self._has_seen_leader and not is_server_down(inputs)
         lasted, self._lasts = self._lasts, is_proven or self.is_suspected or has_started
         if self._lasts:

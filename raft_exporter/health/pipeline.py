@@ -63,9 +63,10 @@ _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
 """Seconds that the other sidecars get to confirm a problem that fires here. Then it counts as outvoted."""
 _JUST_CRITICAL: Final = 20.0
-"""Seconds after a critical problem during which a pending problem may belong to the same incident.
+"""Seconds after the end of a critical problem in which the cluster does not count as healthy yet.
 
-During this time, the status does not assume that the cluster was well before the pending problem.
+A problem that becomes pending in this time may belong to the same incident. So a pending critical problem
+then keeps the status from being ``ok``.
 """
 
 
@@ -96,10 +97,11 @@ class HealthChecks:
         """The verdict of the last update, and the overrides that were active then."""
         self._updated_at = self._critical_at = NEVER
         self._was_well = False
-        """Whether this sidecar saw the cluster without a critical problem before the pending ones began.
+        """Whether this sidecar saw the cluster free of critical problems before its pending problems began.
 
-        If not, a problem that is pending here may have paged long ago through other sidecars, and the status
-        must not be ``ok``.
+        If it did, the pending problems are new, and the status can still be ``ok``. If it did not, as just
+        after its start, a problem that is only pending here may have paged long ago through other sidecars.
+        The status must then not be ``ok``.
         """
 
     @property
@@ -211,8 +213,9 @@ class HealthChecks:
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
         """Return the cluster's status in one word, the effect of its problems, and why it may be unknown."""
         failed = self.errors.keys() - self.sidecar.disabled
-        # An election can resolve a page before this sidecar detects that the old leader has failed. So a
-        # leader that was elected just after a critical problem does not yet prove that the cluster is well.
+        # A new leader can resolve a critical problem before this sidecar has detected that the old leader is
+        # down. For that moment, the cluster would look healthy. So a leader that was elected just after a
+        # critical problem counts as unproven for ``suspect_after``.
         is_new = now - state.node.leader_since < state.thresholds.suspect_after
         has_ended_page = is_new and now - self._critical_at < _JUST_CRITICAL
         return status_of(
@@ -227,7 +230,7 @@ class HealthChecks:
         )
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
-        """Return how much this sidecar knows about its cluster."""
+        """Return how well this sidecar can judge its cluster, as the value of ``raft_cluster_witness``."""
         has_suspected = self.exported.has_suspected(verdict.vote.now)
         return witness_of(state, verdict, started=self.findings.has_started, has_suspected=has_suspected)
 
@@ -354,7 +357,11 @@ class HealthChecks:
         )
 
     def _loss_by_isolation(self, state: ClusterState, now: float) -> Problem | None:
-        """Return the lost quorum that this sidecar suspects while ``node_isolated`` fires, or None."""
+        """Return a suspected ``quorum_lost`` problem while this node is isolated, or else None.
+
+        The sidecar of an isolated node can't tell whether it is cut off, or whether the other voters are
+        down.
+        """
         isolation = self.findings.firing.get((NODE_ISOLATED.name, state.node.id or ""))
         if isolation is None or QUORUM_LOST.name in self.sidecar.disabled:
             return None
@@ -433,9 +440,9 @@ def _besides_unresponsive(problem: Problem) -> bool:
 
 
 def _has_own_page(problem: Problem) -> bool:
-    """Return whether a problem is an outage that pages with another alert than RaftNoLeader.
+    """Return whether a problem is an outage whose alert is not RaftNoLeader, such as a stalled leader.
 
-    The isolation of this node counts, because it can raise RaftQuorumLost.
+    ``node_isolated`` counts too if this sidecar has found it, because it can raise RaftQuorumLost.
     """
     if problem.check is NODE_ISOLATED:
         return problem.own
@@ -443,7 +450,11 @@ def _has_own_page(problem: Problem) -> bool:
 
 
 def _may_page(verdict: Verdict, notices: Notices) -> bool:
-    """Return whether a page is pending, a node is isolated, or a voter uses up the failure tolerance."""
+    """Return whether the cluster is in a state that may soon lead to a page.
+
+    That is so if a critical problem is pending, if a node is isolated, or if a voter is at risk while the
+    failure tolerance is 0.
+    """
     is_pending = any(problem.pages for problem in notices.pending)
     is_isolated = any(problem.check is NODE_ISOLATED for problem in (*verdict.problems, *verdict.pending))
     is_at_risk = any(voter.standing is Standing.AT_RISK for voter in verdict.voters.values())

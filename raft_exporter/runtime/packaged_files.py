@@ -14,7 +14,10 @@ RULE_FILES: Final = ("raft.rules.yml", ALERT_FILE)
 """The Prometheus rule files: first the recording rules, then the alert rules."""
 
 EARLIER_RULE_FILE: Final = "raft.earlier.yml"
-"""The optional rule file that records the series of the first release."""
+"""The optional file of recording rules for the series that raft-exporter's first release recorded.
+
+Users load it if their own panels or alerts read those series.
+"""
 
 DASHBOARD_FILES: Final = ("raft-fleet.json", "raft-cluster.json", "raft-node.json", "raft-exporter.json")
 PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")

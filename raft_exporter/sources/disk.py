@@ -34,9 +34,9 @@ _PARTS: Final = {
 _FOLDERS: Final = ("", "raft", "server/raft")
 """The folders below the data directory in which the systems keep those files."""
 _UNMAPPED: Final = 65534
-"""The user id that a user namespace shows as the owner of all other users' files.
+"""The user id that Linux shows for a file whose real owner is not mapped into the process's user namespace.
 
-The sidecar's systemd unit runs it in such a namespace.
+The sidecar's systemd unit runs it in a user namespace, so this id means that the owner is unknown.
 """
 
 

@@ -32,7 +32,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
     start_if_down: str = "Start {it} if necessary."
-    """The last sentence of a repair after which the server may or may not still be running."""
+    """The advice to start a server after a repair, such as freeing disk space, in case it has stopped."""
     boot: str = "start it"
     """How to bring a server back if its host is off. It completes the sentence "If a host is off, ..."."""
     unseal: str = "Unseal {member}."
@@ -65,7 +65,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     join_gossip: str = "join the gossip of {other_hosts}"
     retry_join: str = "retry_join"
     old_data: str = ""
-    """A warning about what can keep a server from starting with data that it has not used for a long time."""
+    """A warning for the operator that a server may refuse to start after it has been offline for long."""
     peers_file: str = (
         "peers.json, and let your service pass it to raft.ReadConfigJSON and raft.RecoverCluster"
     )
@@ -87,7 +87,10 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     For example, a server in a pod needs other commands than one on a host.
     """
     released_steps: Mapping[str, str] = {}
-    """Maps the name of a cause to its name in the alert rules of version 0.2.0, if that differs here."""
+    """The names by which the alert rules of version 0.2.0 know some causes, by the cause's own name.
+
+    ``raft_cluster_check_cause`` exports the mapped name. A cause without an entry keeps its own name.
+    """
 
     @property
     def unseal_command(self) -> str:

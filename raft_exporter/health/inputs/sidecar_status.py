@@ -53,9 +53,10 @@ class SidecarStatus(Struct, frozen=True):
     token_ends_in: float | None = None
     """Seconds until the sidecar's token expires, if that is soon and the token can't be renewed."""
     advice: Mapping[str, str] = {}
-    """How to give a check the data that it needs, where this system differs from the usual advice.
+    """Advice on how to give the sidecar a data source that it lacks, written for this kind of server.
 
-    The keys are the names of the needs in ``health/checks/needs.py``.
+    Each key is the name of a kind of evidence that a check requires (a ``Need`` in
+    ``health/checks/needs.py``). The value replaces the default advice of that ``Need``.
     """
     server_dir: str = ""
     """The directory that contains the node's folder ``raft``. Empty if it is unknown."""

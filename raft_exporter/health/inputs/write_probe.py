@@ -51,10 +51,12 @@ class WriteProbeLog:
         self._sent_at = now
 
     def answered(self, result: WriteResult, now: float) -> None:
-        """Record the result of the open probe.
+        """Record the result of the probe that was sent last.
 
-        A brief refusal does not end a failure. For example, if probes fail for 20 s, a new leader refuses
-        the token for 5 s, and they fail again, then they have been failing for 25 s.
+        If the server rejects the probe's token, the probe can't tell whether writes work. A rejection that is
+        shorter than ``BRIEF_REFUSAL`` does not interrupt a series of failures. For example, probes fail for
+        20 s, a new leader rejects the token for 5 s, and probes fail again. They have then been failing for
+        25 s.
         """
         sent_at = now if self._sent_at is None else self._sent_at
         if self.is_refused(now):
@@ -81,7 +83,10 @@ class WriteProbeLog:
         self._working_since = None
 
     def is_refused(self, now: float) -> bool:
-        """Return whether the probes have ended with "can't tell" for longer than a leader change explains."""
+        """Return whether all probes have had the result "can't tell" for ``BRIEF_REFUSAL`` or longer.
+
+        A probe has that result if the server rejects its token, for example. A new leader can do so briefly.
+        """
         return self._refused_since is not None and now - self._refused_since >= BRIEF_REFUSAL
 
     def state(self, now: float) -> WriteProbeState:

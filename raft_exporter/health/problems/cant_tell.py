@@ -28,15 +28,15 @@ _NEEDED_BY: Final = {
 } | {LEADERS_REPORT: [check for check in CHECKS if check.detection.of_leader and check.needs_one_sidecar]}
 
 _OWN_PROBLEM: Final = {State.OFFLINE, State.STALLED, State.ASYMMETRIC}
-"""The states in which a member has a problem of its own.
+"""The member states that raise a problem by themselves, such as ``peer_offline``.
 
-If the sidecar has lost the data source that showed an earlier problem of that member, the new problem
-replaces the earlier one, which then need not stay open for lack of proof.
+A problem normally stays open if the sidecar loses the data source that showed it. If the member is in one of
+these states, the earlier problem can end, because the problem about the state replaces it.
 """
 
 
 class CantTell:
-    """The checks and the members about which this sidecar can't tell."""
+    """The checks and the members for which this sidecar can't tell whether there is a problem."""
 
     def __init__(self) -> None:
         self.missing_sources: dict[Need, list[HealthCheck]] = {}
@@ -83,16 +83,18 @@ class CantTell:
             if _has_lost_source(problem, inputs):
                 self._checks[problem.check.name] = WhyCantTell.SOURCE_LOST
                 if problem.check.meaning.is_stall and problem.peer == inputs.state.node.id:
-                    # The other sidecars see this node's stall only through the data source that this sidecar
-                    # has lost. So report that the member can't be judged.
+                    # The problem is a stall of this sidecar's own node. The other sidecars learn of that
+                    # stall only from the data source that this sidecar has lost. So list the node among the
+                    # members that this sidecar can't judge.
                     self.members.add(problem.peer)
             elif (
                 problem.check.detection.can_tell
                 and problem.phase is Phase.UNVERIFIED
                 and problem.key in waiting
             ):
-                # The data source is back, and shows the fault again. The problem must stay open until it
-                # fires.
+                # The problem was unverified because its data source was lost. The source is back, and the
+                # condition is true again, but has not lasted long enough to fire. Report "can't tell" until
+                # it fires, so that the problem is not resolved in between.
                 self._checks[problem.check.name] = WhyCantTell.WARMING_UP
 
     def _warming_up(self, inputs: CheckInput, waiting: Mapping[Key, float], has_started: bool) -> set[str]:
@@ -104,8 +106,9 @@ class CantTell:
                 check.detection.is_warm and check.detection.is_warm(inputs)
             ):
                 self._cold_at[check.name] = inputs.now
-        # A condition that was true during the warm-up can be much older than this sidecar knows. So its check
-        # keeps warming up until the problem fires or the condition ends.
+        # If a condition was already true during the warm-up, it may have begun long before this sidecar saw
+        # it, and its problem may be firing elsewhere. So the sidecar keeps reporting that it can't tell for
+        # this check, until the problem fires here too or the condition ends.
         maybe_older = {
             name for (name, _), since in waiting.items() if since <= self._cold_at[name] or not has_started
         }
@@ -115,10 +118,11 @@ class CantTell:
         )
 
     def _may_have_missed_fault(self, inputs: CheckInput) -> bool:
-        """Return whether a fault from before the sidecar's last start, pause or isolation may be undetected.
+        """Return whether the sidecar has watched too briefly to have detected a fault that already existed.
 
-        That is possible until the sidecar has seen all members online, or the slowest detection has had its
-        time.
+        The sidecar begins to watch when it starts, and again after a pause or an isolation. From then on, the
+        result is True until it has seen all members online, or until the time that the slowest kind of
+        failure detection takes has passed.
         """
         state, limits = inputs.state, inputs.state.thresholds
         if inputs.is_whole and not state.has_just_woken(inputs.now):

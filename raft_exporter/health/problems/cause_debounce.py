@@ -46,7 +46,7 @@ class CauseDebounce:
 
 
 def _are_in_time(peers: Iterable[str], inputs: CheckInput) -> bool:
-    """Return whether all of these members that are returning are still within their time to catch up."""
+    """Return whether each of the ``peers`` that is catching up returned at most ``CATCH_UP_TIME`` ago."""
     log = inputs.trends.log
     return all(log.returns_for(peer, inputs.now) <= CATCH_UP_TIME for peer in peers if peer in log.returning)
 

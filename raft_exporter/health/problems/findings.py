@@ -29,14 +29,18 @@ cluster has run, such as all voters being online.
 """
 _AT_RISK: Final = QUORUM_AT_RISK.name, ""
 _SHORT_OUTAGE: Final = 30.0
-"""Seconds up to which an outage only pauses the timer of ``quorum_at_risk``, and does not reset it.
+"""The longest outage, in seconds, after which the timer of ``quorum_at_risk`` continues where it stopped.
 
-Such a short outage may never page itself, so it must not keep delaying the page about a dead voter.
+During an outage, the condition of ``quorum_at_risk`` is false, which would normally reset its timer. Suppose
+that n3 of three voters is dead, and n2 keeps failing for a few seconds. Those outages may be too short to
+page. If each one reset the timer, the page about n3 would not be sent either.
 """
 _OUTAGES: Final = {check.name for check in CHECKS if check.meaning.ends_start_wait or check.affects_writes}
-"""The checks that end the wait for the cluster's start if they fire at another sidecar.
+"""The checks whose problem, if another sidecar reports it, ends this sidecar's initial wait.
 
-That sidecar has already waited for the start, so this sidecar need not wait again.
+A new sidecar keeps its problems pending for up to ``_START`` seconds, because the cluster may still be
+starting. A sidecar at which one of these checks fires has already waited, so this sidecar need not wait
+again.
 """
 
 
@@ -58,9 +62,10 @@ class Findings:
         self._true: dict[Key, tuple[Finding, float, float]] = {}
         """Each condition that was true lately: its last finding, and the first and last time it was true."""
         self._last_risk = Finding(), NEVER, NEVER
-        """The last entry of ``_true`` for a ``quorum_at_risk`` whose members were all offline.
+        """The last ``quorum_at_risk`` whose voters were all offline: its finding, and when it was true.
 
-        It is kept after the condition has become false, for :meth:`_time_at_risk`.
+        The two times are the first and the last at which its condition was true. :meth:`_time_at_risk` uses
+        them to continue the timer of ``quorum_at_risk`` after a short outage.
         """
         self._found: set[Key] = set()
         """The problems that have fired at this sidecar, until there is evidence that they have ended."""
@@ -78,8 +83,9 @@ class Findings:
         self._update_phases(inputs)
         waiting = {key: since for key, (_, since, _) in self._true.items() if key not in self.firing}
         self._found = {*self.firing, *(self._found & open_problems.keys())}
-        # Collect the open problems that this sidecar's vote could resolve. If only one sidecar can detect a
-        # problem, only the vote of a sidecar that has found it counts.
+        # ``silent`` are the open problems that do not fire here, so that this sidecar's vote could resolve
+        # them. A problem that only one sidecar can detect is included only if this sidecar has found it,
+        # because no other sidecar has a vote on it.
         silent = (
             problem
             for key, problem in open_problems.items()
@@ -109,8 +115,9 @@ class Findings:
     def _add_true_conditions(self, inputs: CheckInput) -> set[Key]:
         """Run the checks, and record each condition that is true.
 
-        Return the keys whose ``progress`` has grown. Their timers start again, and the progress is evidence
-        that their earlier problem has ended.
+        Return the keys of the conditions that are still true, but have improved: the ``progress`` of their
+        finding has grown. For example, entries still wait to be committed, but the commit index has advanced.
+        The timer of such a condition starts again, and its earlier problem counts as ended.
         """
         improved = set()
         for key, finding in self._run_checks(inputs):
@@ -137,10 +144,11 @@ class Findings:
         return improved
 
     def _time_at_risk(self, inputs: CheckInput, finding: Finding) -> float:
-        """Return the seconds that a new ``quorum_at_risk`` inherits from before a short outage.
+        """Return for how many seconds ``quorum_at_risk`` was already true before a short outage.
 
-        While the quorum is lost, the condition of ``quorum_at_risk`` is false. For example, n3 is dead for
-        10 s, and then n2 is away for 5 s. If n3 has not answered in between, its 10 s still count.
+        While the quorum is lost, the condition of ``quorum_at_risk`` is false. When it becomes true again,
+        its timer continues from this value. For example, n3 is dead for 10 s, and then n2 is away for 5 s
+        too. When n2 returns, the result is 10 s, provided that n3 has not answered in between.
         """
         earlier, since, true_at = self._last_risk
         if earlier.members != finding.members or inputs.now - true_at > _SHORT_OUTAGE:
@@ -154,8 +162,9 @@ class Findings:
         for key, (_, _, true_at) in list(self._true.items()):
             name, peer = key
             false_for = inputs.now - true_at
-            # A pending problem ends at once when all members are online. Otherwise, the short failures of a
-            # rolling restart would add up to a long one.
+            # A condition is normally remembered for one HeartbeatTimeout after it has become false. Forget
+            # that of a pending problem at once if all members are online. Otherwise, in a rolling restart,
+            # the next member's failure would continue the timer of the previous one.
             is_over = (
                 BY_NAME[name].show_pending and false_for > 0 and inputs.is_whole and key not in self.firing
             )

@@ -23,11 +23,13 @@ REPEATED: Final = "repeated"
 def folds_of(
     problems: Sequence[Problem], incidents: Mapping[Key, Key], *, is_blocked: bool
 ) -> dict[Key, str]:
-    """Return ``RELATED`` or ``REPEATED`` for each problem, except for the most urgent one of each incident.
+    """Return the problems that a list folds away, each marked as ``RELATED`` or ``REPEATED``.
 
-    ``incidents`` maps each problem to the main problem of its incident. If writes are blocked
-    (``is_blocked``), the warning that one more failure would stop them is out of date, and counts as
-    repeated.
+    The list shows the most urgent problem of each incident, and folds all others into it. ``incidents`` maps
+    each problem to the main problem of its incident.
+
+    ``is_blocked`` is whether writes are blocked. ``quorum_at_risk`` is then marked as ``REPEATED``, because
+    its warning that one more failure would stop writes is out of date.
     """
     shown: dict[Key, Problem] = {}
     folds = {}

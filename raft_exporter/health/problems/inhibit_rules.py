@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 
 class Reach(Enum):
-    """Which instances of its target alerts an inhibit rule inhibits."""
+    """Which alerts an inhibit rule applies to: those of the whole cluster, or those about some members."""
 
     CLUSTER = auto()
     """All alerts with those names in the same cluster."""
@@ -20,8 +20,9 @@ class Reach(Enum):
     MISSING_VOTERS = auto()
     """Only the alerts about the voters that are missing.
 
-    Alertmanager can't compare the labels ``missing`` and ``peer``, so it applies such a row to the whole
-    cluster.
+    Only the sidecar can make this distinction. Alertmanager would have to compare the label ``missing`` of
+    one alert with the label ``peer`` of another, which it can't. So Alertmanager treats such a rule like
+    ``CLUSTER``.
     """
 
 
@@ -32,10 +33,11 @@ class InhibitRule(NamedTuple):
     reach: Reach
     inhibits: tuple[str, ...]
     are_parts: bool = False
-    """Whether the alerts in ``inhibits`` are "parts": consequences or milder forms of ``alert``.
+    """Whether the alerts in ``inhibits`` are consequences or milder forms ("parts") of ``alert``.
 
-    A sidecar does not export a new part at all. Other inhibited alerts fire, and only Alertmanager holds them
-    back.
+    If so, the sidecar itself suppresses them: while ``alert`` fires, it does not export such an alert, unless
+    that alert has already notified. If not, the inhibited alerts fire in Prometheus, and Alertmanager holds
+    back their notifications.
     """
     source_matcher: str = ""
     """A further Alertmanager matcher for the inhibiting alert. The sidecar ignores a row that has one."""
@@ -107,9 +109,9 @@ INHIBIT_RULES: Final = (
     # RaftLeaderStalled inhibits RaftNoLeader: the advice for a stalled leader is to kill it, and the election
     # that follows can be slow.
     InhibitRule("RaftLeaderStalled", Reach.CLUSTER, ("RaftNoLeader",)),
-    # A stalled leader's API can hang too. The hung API raises RaftSourceDown, which RaftLeaderUnresponsive
-    # normally inhibits. But RaftLeaderUnresponsive counts as a consequence of RaftLeaderStalled, and so is
-    # not exported.
+    # A stalled leader's API can hang too, which raises RaftSourceDown. RaftLeaderUnresponsive would inhibit
+    # that alert, but the sidecar does not export RaftLeaderUnresponsive while RaftLeaderStalled fires. So
+    # RaftLeaderStalled has to inhibit RaftSourceDown itself.
     InhibitRule("RaftLeaderStalled", Reach.SAME_MEMBER, ("RaftSourceDown",)),
     # RaftLeaderUnresponsive inhibits RaftQuorumAtRisk: a leader that is cut off in gossip removes its
     # followers, which puts the quorum at risk.
@@ -118,11 +120,13 @@ INHIBIT_RULES: Final = (
     # RaftLeaderUnresponsive inhibits the alerts about a lagging log: a leader whose disk hangs can have sent
     # an entry that it has not stored, so that its log is behind.
     InhibitRule("RaftLeaderUnresponsive", Reach.SAME_MEMBER, _BEHIND),
-    # With two clusters, an operator who follows the advice of the inhibited alerts can destroy the only copy
-    # of some writes.
+    # RaftTwoClusters inhibits the alerts about a missing voter. The missing server may have accepted writes
+    # in its own cluster, and an operator who follows the advice of those alerts can destroy the only copy of
+    # these writes.
     InhibitRule("RaftTwoClusters", Reach.CLUSTER, ("RaftQuorumAtRisk", "RaftVotersMissing")),
     InhibitRule("RaftTwoClusters", Reach.SAME_MEMBER, ("RaftStaleLeader",)),
-    # A RaftSplitBrain without the label ``term`` means that each server is alone in a cluster of its own.
+    # RaftSplitBrain has two forms. With the label ``term``, two nodes lead in the same term. Without it, each
+    # server is alone in a cluster of its own. This rule applies only to the second form.
     InhibitRule(
         "RaftSplitBrain",
         Reach.CLUSTER,
@@ -131,8 +135,8 @@ INHIBIT_RULES: Final = (
     ),
     InhibitRule("RaftQuorumAtRisk", Reach.MISSING_VOTERS, _OF_MISSING_VOTER),
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, ("RaftStateUnknown",)),
-    # RaftQuorumAtRisk inhibits the alerts about a failed sidecar or data source only if they name no member.
-    # If such an alert names a member, the ticket about that member inhibits it.
+    # This rule covers the alerts about a failed sidecar or data source that have no label ``peer``. Those
+    # with that label are inhibited by the rules for the same member, such as those of RaftPeerOffline.
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
     # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
     # names them inhibits the page that does not.

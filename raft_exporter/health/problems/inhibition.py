@@ -41,10 +41,13 @@ def is_part(part: Key, whole: Key) -> bool:
 
 
 def is_form(part: Key, whole: Key) -> bool:
-    """Return whether ``part`` is only another form of ``whole``, and so needs no advice of its own.
+    """Return whether the problem ``part`` describes the same fault as ``whole``, and needs no own advice.
 
-    That is so if ``part`` is a consequence or a milder form of ``whole``, and is about the same member or
-    about the cluster.
+    Two things must hold. ``part`` is a consequence or a milder form of ``whole``. And ``part`` is about the
+    same member as ``whole``, or about the whole cluster.
+
+    For example, ``quorum_at_risk`` is a form of ``quorum_lost``. ``peer_offline`` for n2 is not, because it
+    is about one member.
     """
     return is_part(part, whole) and part[1] in {"", whole[1]}
 

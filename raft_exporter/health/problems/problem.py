@@ -26,9 +26,9 @@ class WhyCantTell(Enum):
     """Why a sidecar can't tell the result of a check."""
 
     NO_SOURCE = auto()
-    """The sidecar lacks a data source for the check, but no open problem rests on that source.
+    """The sidecar has no data source for the check, and no open problem was found with such a source.
 
-    This reason does not keep a problem of the cluster or of a member from being resolved.
+    With this reason, the sidecar's report can still resolve a problem of the cluster or of a member.
     """
     WARMING_UP = auto()
     """The sidecar has not watched for long enough, as after its start."""
@@ -58,9 +58,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     detail: str = ""
     abandoned: bool = False
     latest: Problem | None = None
-    """The problem as the check finds it at present, if the fields above still keep an earlier cause.
+    """This problem with its newest cause, while ``cause`` still has the previous one. Otherwise None.
 
-    ``cause_debounce.py`` delays a change of the cause. Notifications use the latest cause at once.
+    When the check finds a new cause, ``cause_debounce.py`` keeps the previous one in ``cause`` until the new
+    one is stable. Notifications use the newest cause at once.
     """
 
     # The fields in this group are set when the sidecars vote on the problem (``verdict/vote.py``).
@@ -118,7 +119,7 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     @property
     def present(self) -> Problem:
-        """This problem with the cause that the check finds at present, even if that has not settled yet."""
+        """This problem with its newest cause, even if ``cause_debounce.py`` still keeps the previous one."""
         return self.with_cause_of(self.latest) if self.latest else self
 
     def with_cause_of(self, other: Problem, latest: Problem | None = None) -> Problem:
@@ -149,13 +150,13 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     @property
     def restart(self) -> Restart:
-        """Which members ``safe-to-restart`` allows while this problem fires.
+        """Which members ``safe-to-restart`` allows to restart while this problem fires.
 
         Normally, the problem's check sets this rule. For example, a leader that blocks writes must be
         restarted before all other members.
 
-        If a restart is not the remedy for the problem's cause, the rule does not apply, and this problem
-        forbids no restart. For example, a leader behind a firewall would still be behind it after a restart,
-        so the other members need not wait for that restart.
+        Some causes are not fixed by a restart. With such a cause, the problem forbids no restart. For
+        example, a leader behind a firewall would still be behind it after a restart, so it need not be
+        restarted first.
         """
         return self.check.meaning.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

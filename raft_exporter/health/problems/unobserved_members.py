@@ -58,7 +58,11 @@ class UnobservedMembers:
         return self._stalled_before_start
 
     def _may_not_follow(self, inputs: CheckInput) -> set[str]:
-        """Return the voters that did not follow the leader, and about which there is no newer evidence."""
+        """Return the voters that may still have no contact with the leader.
+
+        Such a voter was last seen not following the leader. Since then, no sidecar could tell whether it
+        follows, and its log has not changed.
+        """
         state, now = inputs.state, inputs.now
         unknown = unknown_following(inputs.voter_input, self._not_following_at)
         unproven = {
@@ -81,6 +85,9 @@ def _reported_stalls(state: ClusterState) -> Iterator[str]:
 
 
 def _is_unobserved(member: Member, since: float) -> bool:
-    """Return whether this sidecar has not seen a member stall, work or restart since the time ``since``."""
+    """Return whether this sidecar has had no evidence about a member's main loop since the time ``since``.
+
+    Evidence would be that the member has worked, has stalled, or has restarted.
+    """
     has_worked = max(member.main_loop_heard_at, member.log_grew_after) >= since
     return not (has_worked or member.transitions[State.STALLED] or member.failed_since(since))

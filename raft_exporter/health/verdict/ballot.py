@@ -32,14 +32,16 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
         return Ballot.FAILING
     if check.name in assessment.cant_tell or lacks_node_source(received, problem):
         return Ballot.CANT_TELL
-    # Any sidecar can judge its own node. For any other problem, it has to see the members.
+    # A sidecar can judge a problem of its own node even if that node is isolated. To judge a problem of a
+    # member or of the cluster, the sidecar must be able to observe the members that the problem is about.
     if check.subject is not Subject.NODE:
         if report.isolated:
             return Ballot.CANT_TELL
         if any(peer in assessment.cant_tell_members for peer in problem.members):
             return Ballot.CANT_TELL
-    # Some problems can be detected only by the leader's sidecar, and only through its server. If that server
-    # does not even report its role, the sidecar can't tell.
+    # Some problems can be detected only by the leader's sidecar, from the data of the leader's server. If
+    # that server does not even report whether it leads or follows, the sidecar lacks that data, and can't
+    # tell.
     needs_its_server = (
         check.detection.of_leader and check.needs_one_sidecar and report.reporter == problem.leader
     )
@@ -52,13 +54,13 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
 def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
     """Return whether a problem is about the reporter's own node, and the reporter lacks the data to judge it.
 
-    A report has two lists of checks without a result. A check in ``cant_tell`` keeps its open problems open.
-    A check that is only in ``abstains`` normally does not: the sidecar merely has no data source for it.
+    A report lists each check without a result in ``abstains``. It also lists the check in ``cant_tell`` if
+    the open problems of the check must stay open. One reason for that is that the sidecar has lost the data
+    source that showed such a problem.
 
-    A sidecar that loses the data source of an open problem normally lists the check in ``cant_tell``. But a
-    sidecar that has restarted, or runs version 0.4.0, does not know that it has lost the source, and lists
-    the check only in ``abstains``. This function finds that case, so that the problem does not count as
-    ended.
+    A sidecar that has restarted, or runs version 0.4.0, does not know that it once had the data source. It
+    lists the check only in ``abstains``, which would normally let the problem end. This function finds that
+    case, so that the problem stays open.
     """
     name, assessment = problem.check.name, received.assessment
     is_its_node = problem.check.subject is Subject.NODE and problem.peer == received.report.reporter

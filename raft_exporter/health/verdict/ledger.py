@@ -29,8 +29,8 @@ from raft_exporter.health.voters.standing import Standing, Voter
 _KEPT: Final = 120.0
 """Seconds for which a resolved problem is remembered.
 
-The problem's alert ends within this time: it outlasts its problem by ``HELD`` at most, plus the 45 s of
-``two_clusters``.
+An alert keeps firing for a while after its problem is resolved, and this time is long enough to cover that.
+The longest case is ``two_clusters``, whose alert fires for ``HELD`` (60 s) plus 45 s.
 """
 
 
@@ -92,11 +92,14 @@ class Ledger:
     ) -> dict[Key, Problem]:
         """Return the problems that no longer fire, although nothing shows that they have ended.
 
-        ``agreed`` are the problems of the present vote. An open problem that does not fire there ends if its
-        subject is gone, or if a sidecar that would detect it reports that it does not exist.
+        ``agreed`` are the problems of the present vote. An open problem that does not fire in this vote ends
+        in two cases: it no longer applies, as when its member was removed, or a sidecar that would detect it
+        reports that it does not exist. All other open problems are returned.
 
-        ``quorum_at_risk`` stays despite such a report if no sidecar can tell whether the problems of its
-        voters have ended, because those voters may still be missing.
+        ``quorum_at_risk`` has one more rule. Suppose that it fires because n2's disk is full, and then n2's
+        sidecar stops. The others may report that the quorum is not at risk, but none of them can see n2's
+        disk. So ``quorum_at_risk`` stays open while each voter that it names has a fault whose end is
+        unproven.
         """
         firing = {problem.key: problem for problem in agreed if problem.phase is Phase.FIRING}
         silent = [
@@ -150,10 +153,10 @@ class Ledger:
     def reported_unverified(self, fresh: Set[str]) -> tuple[UnverifiedProblem, ...]:
         """Return the problems that are not proven to have ended, for the report to the other sidecars.
 
-        A sidecar that restarts learns of them in this way.
+        A sidecar that has restarted learns of these problems from the reports.
 
-        ``fresh`` are the members whose sidecars have reported lately. A firing problem that only one sidecar
-        can detect is included too, as soon as that sidecar's report is late.
+        The result also has each firing problem that only one sidecar can detect, if the report of that
+        sidecar is late. ``fresh`` are the members whose reports are not late.
         """
         late = {
             problem.key
@@ -181,9 +184,11 @@ class Ledger:
     def _open_anywhere(self, state: ClusterState, vote: Vote) -> dict[Key, Problem]:
         """Return this sidecar's open problems, and those that others report as not proven to have ended.
 
-        There is one exception: if only one sidecar can detect a problem, and this sidecar has seen its end,
-        the others' reports do not reopen it. Any other problem reopens until a sidecar that would detect it
-        votes that it has ended, so that all sidecars agree.
+        A report can thus reopen a problem that this sidecar has already resolved. The problem then stays open
+        until a sidecar that would detect it votes that it has ended. This keeps all sidecars in agreement.
+
+        A problem that only one sidecar can detect, such as a full disk, is not reopened once this sidecar has
+        seen evidence of its end.
         """
         relayed = (
             problem
@@ -200,7 +205,8 @@ class Ledger:
         if cut_off_by and problem.check.subject is not Subject.NODE:
             return cut_off_by
         wholes = (whole for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole))
-        # An outage is not solved while it goes on for another reason, as when voters return without a leader.
+        # If one outage problem ends while another one fires, writes are still blocked, so that is no repair.
+        # For example, the voters return but elect no leader: ``no_leader`` then replaces ``quorum_lost``.
         outages = (key for key, other in self.fired.items() if other.check.affects_writes)
         return next((key[0] for key in (*wholes, *(outages if problem.check.affects_writes else ()))), "")
 
@@ -246,10 +252,16 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
 
 
 def _is_obsolete(problem: Problem, state: ClusterState, vote: Vote, voters: Mapping[str, Voter]) -> bool:
-    """Return whether a problem ends without proof of a repair, because its subject is gone.
+    """Return whether an open problem can end without proof of a repair, because it no longer applies.
 
-    The subject can be the sidecar, a member that was removed, a leader that was replaced, or the process
-    whose sidecar found the problem. A claim that no majority works ends as soon as there is a leader.
+    That is so in these cases:
+
+    - The problem describes a sidecar, such as a failed reload, and ends when that sidecar stops reporting it.
+    - A member that the problem is about has been removed.
+    - The problem says that no majority works, and there is a leader.
+    - The problem depends on the leader, and that leader has failed or has been replaced.
+    - Only one sidecar can detect the problem, and the server beside that sidecar is offline or removed. A
+      ticket about a host still stays open while that host may only be rebooting.
     """
     check = problem.check
     if check.detection.ends_with_sidecar:
@@ -309,7 +321,11 @@ def _as_unverified(problem: Problem) -> Problem:
 
 
 def _doubted(unverified: Iterable[Problem], firing: Iterable[Problem], vote: Vote) -> set[str]:
-    """Return the voters with a fault that lowers the failure tolerance, but no recent report confirms it."""
+    """Return the voters that had a fault, such as a full disk, and of which it is unknown if they still do.
+
+    Only faults that lower the failure tolerance count. The problem of such a fault is either ``unverified``,
+    or it is ``firing`` only in reports that are late.
+    """
     late = (problem for problem in firing if problem.sidecars.isdisjoint(vote.fresh))
     return {problem.peer for problem in (*unverified, *late) if problem.check.meaning.lowers_tolerance}
 

@@ -21,23 +21,26 @@ class ProbeMeter:
         """The latest outage. While it lasts, its end is the time of the last update."""
         self.is_blocked = False
         self._proven_until = NEVER
-        """When the probes through most voters last failed or were slow.
+        """When the probes through most voters last failed or were slow, which proves an outage until then.
 
-        This time is the earliest start of the next period of working writes. That period normally starts when
-        the oldest run of successful probes began. But one probe can keep working during an outage, and the
-        period would then overlap the outage.
+        The next period of working writes starts no earlier than this time. Without that limit, it could
+        overlap the outage, because one sidecar's probe can keep working while most others fail.
         """
 
     def update(self, verdict: Verdict, *, woke_at: float) -> Measurement | None:
         """Return the present period of working or blocked writes. None if the probes can't tell.
 
-        Normally, an outage needs failing probes through most voters. One failing probe is enough if no other
-        one works, and either the checks find an outage, or the sidecar finds no majority and lacks the
-        others' reports. For example, the last host that has power has only its own probe. If that host was
-        only cut off, the other sidecars report later that their probes have worked all the time, and their
-        period of working writes overrules the outage that this sidecar has measured.
+        Normally, an outage begins when the probes through most voters fail. A single failing probe is enough
+        if no probe works, and one of the following holds:
 
-        ``woke_at`` is the end of the sidecar's last start, pause or isolation.
+        - The verdict says that writes are blocked.
+        - This sidecar finds no majority, and too few other sidecars report to confirm that.
+
+        For example, after a power failure, the last running host has only its own probe. That host may also
+        just be cut off. In that case, the other sidecars report later that their probes have worked all the
+        time, and that overrules the outage that this sidecar has measured.
+
+        ``woke_at`` is when this sidecar started, or when its last pause or isolation ended.
         """
         probes, now = verdict.probes, verdict.vote.now
         since = probes.interrupted_since
@@ -51,8 +54,9 @@ class ProbeMeter:
                 return None
             return Measurement(max(probes.worked[0], self._proven_until), probes.worked[1], work=True)
         counted_until = NEVER if self.latest is None else self.latest.end
-        # Count no blocked time twice, and none from before this sidecar's last start, pause or isolation
-        # (``woke_at``): the other sidecars have counted that.
+        # Add only the part of the outage that is new: the seconds since the last update that counted it.
+        # Start no earlier than ``woke_at``, when this sidecar started, or when its last pause or isolation
+        # ended. The other sidecars have counted the time before that.
         self.blocked_seconds += max(now - max(since, counted_until, woke_at), 0.0)
         if self.latest is not None and (was_blocked or since <= counted_until):
             since = min(since, self.latest.start)

@@ -43,8 +43,8 @@ class Verdict(Struct, frozen=True, kw_only=True):
     inferred_writes: bool | None
     """Whether writes work by all evidence except the write probes. None if that evidence is not enough.
 
-    The restart advice reads this. Blocked writes relax some of its conditions, and a failing probe alone must
-    not do that.
+    The restart advice reads this instead of ``writes``. While writes are blocked, the advice allows some
+    restarts that it otherwise forbids. A failing write probe alone must not be enough to allow them.
     """
     probes: ProbedWrites
     quorum: Quorum | None
@@ -65,15 +65,16 @@ class Verdict(Struct, frozen=True, kw_only=True):
     suspected: tuple[Problem, ...]
     """The problems of this sidecar that only Prometheus can confirm, because it scrapes all sidecars."""
     suspected_quorum: Quorum | None
-    """The quorum for the metrics. It equals ``quorum``, unless too few other sidecars confirm an outage.
+    """The quorum that the metrics export.
 
-    In that case (``alone``), it is this sidecar's own view.
+    Normally, it equals ``quorum``. If this sidecar finds no majority, and too few other sidecars report to
+    confirm that (``alone``), it is the quorum as this sidecar sees it by itself.
     """
     suspected_writes: bool | None
-    """Whether writes work, for the metrics.
+    """Whether writes work, as the metrics export it.
 
-    It equals ``writes``, unless this sidecar finds no majority and too few others report (``alone``). It is
-    then this sidecar's own view.
+    Normally, it equals ``writes``. If this sidecar finds no majority, and too few other sidecars report to
+    confirm that (``alone``), it follows from what this sidecar sees by itself.
     """
     vote: Vote
 
@@ -182,11 +183,10 @@ def judge(
 
 
 def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
-    """Mark a problem that is not proven to have ended as blocking writes, if the write probes fail.
+    """Return the problem ``unverified``, marked as blocking writes if it is an outage and the probes fail.
 
-    This applies only to an outage. Any other problem is returned unchanged.
-
-    No sidecar can see the cause of that outage any longer, but the probes prove that it goes on.
+    A problem is unverified if no sidecar sees its cause, and nothing proves that it has ended. For an outage,
+    failing write probes prove that it goes on. Any other problem is returned unchanged.
     """
     goes_on = probes.fail and unverified.check.affects_writes
     return replace(unverified, blocks_writes=True) if goes_on else unverified
@@ -201,7 +201,10 @@ def _is_alone(vote: Vote, agreed: Iterable[Problem]) -> bool:
 
 
 def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[str, Voter]:
-    """Return the voters with each lost one as unknown, unless its own sidecar reports it as down."""
+    """Return a copy of ``voters`` in which the standing ``lost`` is changed to ``unknown``.
+
+    A voter stays lost only if its own sidecar reports it as down.
+    """
     return {
         peer: UNPROVEN if voter.standing is Standing.LOST and not vote.is_down(peer) else voter
         for peer, voter in voters.items()
@@ -258,17 +261,20 @@ def _has_leader(
         return True
     if any(problem.check.meaning.claims_no_majority for problem in problems):
         return False
-    # Telemetry can show that there is a leader without naming it, and the result is then True. But if this
-    # node names a member, the vote has just rejected that member, so the answer is unknown.
+    # The vote has found no leader, so look at what this node knows. Its telemetry can show that a leader
+    # exists without saying which member it is, and the result is then True. If this node names a member as
+    # its leader, the vote has not accepted that member, so the result is unknown.
     own = leadership(state, now)
     return (own.exists and own.id not in state.members) or None
 
 
 def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
-    """Return whether the named leader answers again after a possible restart.
+    """Return whether the member that the sidecars name as the leader may have restarted, and answers again.
 
-    After a restart, that server is only a follower. If the leader still refuses this sidecar's connections,
-    the result is False, because the reason can be a firewall that affects no other host.
+    A restarted server is only a follower, but the others name it as their leader until the next election.
+
+    The result is False while this sidecar can't connect to that member. The reason can then be a firewall
+    that affects only this host, and the member may still lead.
     """
     is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
     return is_back and may_have_restarted(state, vote.leader, vote.now)
@@ -309,9 +315,10 @@ def _writes(
 
 
 def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool:
-    """Return whether the leader can commit, and nothing suggests that most servers can't forward to it.
+    """Return whether the leader can commit, and most servers can probably forward writes to it.
 
-    ``needed`` is the number of voters in a quorum.
+    ``needed`` is the number of voters in a quorum. Forwarding is assumed to work unless a sidecar reports
+    that it can't connect to the leader, or that requests do not reach the leader.
     """
     taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
     if vote.leader is None or vote.leader not in voters:
@@ -319,7 +326,8 @@ def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> boo
     cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
     unheard = taking_part - {vote.leader, *vote.credible}
     down = voters.keys() - taking_part if cut_off & taking_part else set()
-    # Once one voter is known to be cut off from the leader, assume that the voters without a report are cut
-    # off too. If a working voter is cut off, the voters that are down also count as unable to forward.
+    # Estimate the worst case for how many voters can't forward writes to the leader. ``cut_off`` are the
+    # voters known to be unable to. If there is one, assume the same of the working voters without a report
+    # (``unheard``). If a voter in ``cut_off`` is itself working, add the voters that are ``down``.
     may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

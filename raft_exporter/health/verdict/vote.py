@@ -157,8 +157,9 @@ class Vote:
 
         ``own`` has this sidecar's own view of each voter.
 
-        A voter is lost if most sidecars that know about it report it as lost. A voter counts only if no
-        sidecar of a working voter doubts it. Any other voter is at risk or unknown.
+        A voter is lost if most sidecars that know about it report it as lost. Any other voter is rated by the
+        sidecars of the working voters, and one doubt is enough to put it at risk. For example, n3 is at risk
+        if n1's sidecar reports it as at risk, even if n2's sidecar finds it healthy.
         """
         lost = {
             peer
@@ -169,16 +170,17 @@ class Vote:
         return {peer: self._voter(peer, voter, working) for peer, voter in own.items()}
 
     def is_proven_lost(self, peer: str) -> bool:
-        """Return whether it is proven that no majority of the voters can be working with this voter.
+        """Return whether it is proven that the voter ``peer`` is not part of any working majority.
 
         That is proven in two cases:
 
         - The voter's own sidecar reports the voter as down.
-        - Each possible majority has a member whose sidecar finds the voter lost, and the voter's own sidecar
-          does not contradict.
+        - So many sidecars report the voter as lost that each possible majority includes one of their nodes.
+          With three voters, that takes two sidecars. The voter's own sidecar must not contradict them.
 
-        Only the leader has to connect to a voter. So the claim of a follower's sidecar counts only if that
-        follower has no leader, or if the leader's sidecar makes the same claim.
+        A voter that a follower can't reach may still work with the leader. So the report of a follower's
+        sidecar counts only if that follower has no leader, or if the leader's sidecar reports the voter as
+        lost too.
         """
         if self.is_down(peer):
             return True
@@ -205,9 +207,11 @@ class Vote:
         return self.proves(claims | self.failing.get((QUORUM_LOST.name, ""), set()))
 
     def proves(self, claims: Iterable[str]) -> bool:
-        """Return whether the sidecars of the members in ``claims`` prove that no majority works.
+        """Return whether enough sidecars claim that no majority works to prove that claim.
 
-        They do if each possible majority has one of these members, or a voter that is down.
+        ``claims`` has the members whose sidecars make the claim. It is proven if each possible majority
+        includes one of these members, or a voter that is down. For example, with three voters, the claim of
+        n1's sidecar is enough if n2 is down.
         """
         return self.is_in_each_majority({*claims, *filter(self.is_down, self._voters)})
 
@@ -219,9 +223,12 @@ class Vote:
     def problems(self, own: Mapping[Key, Problem], voters: Mapping[str, Voter]) -> Iterator[Problem]:
         """Yield each problem on which the sidecars agree, as firing or as pending.
 
-        A problem needs more sidecars for it than against it, or one sidecar if only one can detect it. A
-        problem is pending if it has enough votes only together with the sidecars at which it is still
-        pending.
+        A problem fires if more sidecars vote for it than against it. Some problems can be detected by only
+        one sidecar, and the vote of that sidecar is then enough.
+
+        If a problem has too few votes, and its check has ``show_pending``, it is counted a second time. This
+        time, the sidecars at which it is still pending vote for it too. If that is enough, the problem is
+        pending. An example is a problem that fires at n1, is pending at n2, and is not found at n3.
 
         ``own`` are the problems of this sidecar, which have more details than a report. ``voters`` are the
         sidecars' agreed view of each voter.
@@ -234,8 +241,9 @@ class Vote:
             problem = own.get(key)
             if problem is None or self._has_other_cause(problem, sidecars):
                 problem = self._reported(key, sidecars, voters)
-            # A claim that no majority works stays pending while it lacks proof, and more sidecars are about
-            # to confirm it.
+            # A problem that says that no majority works, such as ``quorum_lost``, needs proof from enough
+            # sidecars. If the proof is still missing, and the problem is pending at further sidecars, keep it
+            # pending until they confirm it.
             awaits_proof = (
                 problem.check.meaning.claims_no_majority and pending[key] and not self.proves(sidecars)
             )
@@ -270,19 +278,23 @@ class Vote:
         return any(ballot(self.fresh[reporter], problem) is Ballot.PASSING for reporter in able)
 
     def _without_quorum(self, voters: Mapping[str, Voter]) -> set[str]:
-        """Return the sidecars that find the quorum lost, although most sidecars see enough voters for one.
+        """Return the sidecars that report a lost quorum which the vote on the voters does not confirm.
 
-        The set is empty if the agreed view of the voters (``voters``) confirms the loss.
+        ``voters`` is the sidecars' agreed view of each voter. If fewer than a majority remain in that view,
+        the loss is confirmed, and the set is empty.
         """
         possible = sum(voter.standing is not Standing.LOST for voter in voters.values())
         is_lost = possible < majority(len(self._voters))
         return set() if is_lost else self.failing.get((QUORUM_LOST.name, ""), set())
 
     def _without_leader(self, without_quorum: Iterable[str]) -> dict[Key, set[str]]:
-        """Return the votes for ``no_leader``, with the unconfirmed votes for a lost quorum added to them.
+        """Return the votes for ``no_leader``, including those of sidecars that find the quorum lost instead.
 
-        If the sidecars blame each other, some find a lost quorum, and others a missing leader. Neither
-        problem would then get a majority. The result is empty if there is a leader, or no vote to add.
+        During one outage, some sidecars can report ``quorum_lost`` while the others report ``no_leader``.
+        Neither problem would then get a majority. So a sidecar in ``without_quorum`` also counts as a vote
+        for ``no_leader``, if its node has no leader.
+
+        The result is empty if there is a leader, or if there is no such sidecar.
         """
         sidecars = {reporter for reporter in without_quorum if self.recent[reporter].assessment.leaderless}
         if not sidecars or self.leader:
@@ -298,8 +310,9 @@ class Vote:
         """
         if problem.check.needs_one_sidecar:
             return bool(sidecars)
-        # How a report counts as a vote depends on which members the problem is about. Take them from the
-        # reports, and not from this sidecar's finding, so that each sidecar counts the same votes.
+        # A sidecar's ballot depends on ``problem.members``: if it can't judge one of these members, it can't
+        # tell. For a problem of the whole cluster, each sidecar may have found different members. So take the
+        # members from the reports, which are the same at all sidecars.
         if problem.check.subject is Subject.CLUSTER:
             about = self._missed_by(sidecars) if problem.check.meaning.about_voters else []
             problem = replace(problem, members=about)
@@ -315,15 +328,17 @@ class Vote:
         received, check = self.credible[reporter], problem.check
         if ballot(received, problem) is not Ballot.PASSING:
             return False
-        # A sidecar that has no data source for a check lists it in ``abstains``, and does not contradict its
-        # problems. The exception is a claim that no majority works, because any sidecar can see a working
-        # majority.
+        # A sidecar lists a check in ``abstains`` if it has no data source for that check. It then normally
+        # does not vote against the check's problems. It does still vote against the claim that no majority
+        # works, because any sidecar can see a working majority.
         if check.name in received.assessment.abstains and not check.meaning.claims_no_majority:
             return False
-        # A server that is down hears no leader anyway, so its sidecar can't know that there is one.
+        # The reporter's own server is down, and so has no contact with any leader. Its sidecar can't know
+        # whether there is a leader, so it does not vote against ``no_leader``.
         if check is NO_LEADER and self.is_down(reporter):
             return False
-        # A sidecar that started after the autopilot removed a dead voter has never known that voter.
+        # The problem can be about a dead voter that the autopilot removed before the reporter's sidecar
+        # started. That sidecar has never known the voter, so it does not vote against the problem.
         return not any(missed_removal(received, self.recent[other], problem) for other in sidecars)
 
     def _agreed(self, problem: Problem, phase: Phase, sidecars: set[str]) -> Problem:
@@ -347,8 +362,11 @@ class Vote:
     def _at_risk(self, sidecars: Iterable[str]) -> tuple[str, ...]:
         """Return the voters that most of these sidecars name in their ``quorum_at_risk``.
 
-        If the sidecars blame each other, those that do not blame the leader win. So all sidecars give the
-        alert the same label. Sidecars before version 0.5.0 name no voters, and do not count.
+        If no voter is named by most of them, count again without the sidecars that name the leader. For
+        example, n1 leads, n1's sidecar names n2, and n2's sidecar names n1. The result is then n2 at all
+        sidecars, so they give the alert the same label.
+
+        Sidecars before version 0.5.0 name no voters, and do not count.
         """
         lists = [named for reporter in sidecars if (named := self.recent[reporter].assessment.at_risk)]
         return self._in_most(lists) or self._in_most([named for named in lists if self.leader not in named])
@@ -362,9 +380,10 @@ class Vote:
         return tuple(sorted(peer for peer, count in counts.items() if is_most(count, len(lists))))
 
     def _has_other_cause(self, own: Problem, sidecars: set[str]) -> bool:
-        """Return whether a problem is only pending here, and fires at ``sidecars`` with a different cause.
+        """Return whether ``own`` is pending here, and fires at ``sidecars`` with a different cause.
 
-        The verdict then uses their cause, and not this sidecar's finding.
+        The verdict then takes the cause from the reports of those sidecars. This applies only to problems for
+        which the report of one sidecar is enough.
         """
         if not own.check.needs_one_sidecar or own.cause is None or self._state.node.id in sidecars:
             return False
@@ -384,7 +403,8 @@ class Vote:
         causes = (cause for cause in check.causes if named[cause.name])
         members = self._missing(check, voters) if check.subject is Subject.CLUSTER else [peer]
         if check is QUORUM_AT_RISK and (at_risk := self._at_risk(sidecars)):
-            # The cause that the reports name applies only to the voters that they name.
+            # The cause comes from the reports, and describes the voters that those reports name. Leave out
+            # any other missing voter, because it may have a different cause.
             members = [member for member in members if member in at_risk]
         cause = max(causes, key=lambda cause: named[cause.name], default=None)
         if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
@@ -405,7 +425,10 @@ class Vote:
         )
 
     def _miss_former_member(self, sidecars: Iterable[str]) -> bool:
-        """Return whether these sidecars miss a voter that was removed before this sidecar started."""
+        """Return whether these sidecars report a voter as missing that is not in this sidecar's members.
+
+        That happens if the cluster removed the voter before this sidecar started.
+        """
         return any(peer not in self._state.members for peer in self._missed_by(sidecars))
 
     def _missed_by(self, sidecars: Iterable[str]) -> list[str]:
@@ -422,8 +445,9 @@ class Vote:
             return []
         absent = [peer for peer, voter in voters.items() if voter.absence]
         if check is QUORUM_AT_RISK and len(self._voters.difference(absent)) < majority(len(self._voters)):
-            # The quorum is lost by now, so the report is from before the last failure. This sidecar's earlier
-            # record of the problem knows which voters the problem was about.
+            # More voters have failed since the report about ``quorum_at_risk`` was sent, and the quorum is
+            # lost. So the voters that are missing at present are not the ones that the report meant. Name
+            # none: the ledger fills in the voters from its earlier record of the problem.
             return []
         return absent or sorted(
             set().union(*broken_links(VoterInput.of(self._state, self.now), self._voters))
@@ -451,10 +475,13 @@ class Vote:
         return found
 
     def _may_report(self, report: Report, check: HealthCheck, peer: str) -> bool:
-        """Return whether a report may count for a problem of ``check`` about the member ``peer``.
+        """Return whether a report may count as a vote for a problem of ``check`` about the member ``peer``.
 
-        Only a node's own sidecar can report a problem of that node. Any other problem must be about a known
-        member, or about the cluster. If it needs a vote, the report of an isolated node does not count.
+        A problem of a node, such as a full disk, counts only in the report of that node's own sidecar. A
+        problem of a member counts only if this sidecar knows the member. A problem of the cluster counts only
+        if ``peer`` is empty.
+
+        The report of an isolated node counts only for problems for which one sidecar is enough.
         """
         if check.subject is Subject.NODE:
             return peer == report.reporter
@@ -484,9 +511,11 @@ class Vote:
     def _voter(self, peer: str, own: Voter, working: set[str]) -> Voter:
         """Return whether the cluster can rely on one voter (its standing), as the sidecars agree.
 
-        ``own`` is this sidecar's own view of that voter. ``working`` are the voters that are not lost. Such a
-        voter is rated only by the sidecars of working voters. If none of them knows anything about it, the
-        other sidecars rate it.
+        ``own`` is this sidecar's own view of the voter ``peer``. ``working`` has all voters except those that
+        most sidecars report as lost.
+
+        If ``peer`` is in ``working``, the reports from the sidecars of working voters decide its standing. If
+        none of these reports rates ``peer``, the reports of the other sidecars decide.
         """
         opinions = self._opinions.get(peer)
         if not opinions or set(opinions.values()) == {own}:
@@ -505,7 +534,11 @@ class Vote:
         )
 
     def _standing(self, opinions: Mapping[str, Voter]) -> Voter:
-        """Return how far the cluster can rely on a voter that is not lost: the worst view of any sidecar."""
+        """Return the standing of a voter that is not lost, from the sidecars' ``opinions`` of it.
+
+        The voter is at risk if any sidecar reports it as at risk or lost. Otherwise, it counts if any sidecar
+        reports that it counts. If none does, its log is unknown.
+        """
         doubting = [
             self._state.name_of(reporter) or "this node"
             for reporter, voter in opinions.items()

@@ -29,11 +29,11 @@ SAMPLE_INTERVAL: Final = 2.0
 MAX_GAP: Final = 2 * SAMPLE_INTERVAL
 """The longest gap between two samples, in seconds, that does not interrupt a period."""
 _PRECISION: Final = 1.5
-"""Seconds by which the end of a measured period can be early."""
+"""Seconds by which a measured period of blocked writes can end before the writes really work again."""
 _UNNOTICED: Final = 8.0
-"""Seconds for which a leader can fail to serve clients before all sidecars know it.
+"""The longest delay, in seconds, until all sidecars know that the leader has stopped serving clients.
 
-The request that tests this is sent every 5 s.
+A sidecar tests with a request every 5 s whether the leader serves clients.
 """
 
 
@@ -51,14 +51,16 @@ class WriteSample(NamedTuple):
     at: float
     work: bool | None
     age: float = 0.0
-    """For blocked writes: the seconds for which they may already be working again.
+    """For a sample of blocked writes: how many seconds before ``at`` the outage may already have ended.
 
-    A problem keeps firing for a moment after its fault, so the blocked period ends this much earlier.
+    A problem keeps firing for a moment after its fault has ended. So the sample proves blocked writes only
+    until ``at - age``.
     """
     doubt: float = 0.0
-    """The seconds before ``at`` in which writes may have failed, according to a firing or pending problem.
+    """How many seconds before ``at`` an outage may have begun, according to a firing or pending problem.
 
-    Earlier samples that said that writes worked during this time are withdrawn.
+    An outage is detected with a delay, so the samples from those seconds may wrongly say that writes worked.
+    :meth:`WriteHistory.add` removes those seconds from the periods of working writes.
     """
 
 
@@ -75,11 +77,13 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
     )
     doubt = max((now - _earliest_start(outage, problems) for outage in outages), default=0.0)
     if verdict.probes.can_tell and verdict.writes is not True:
-        # The sample stays unknown, because the write probes measure this period more exactly.
+        # Writes may be blocked, and the write probes have results. The probes measure the start and the end
+        # of an outage more exactly than the verdict does, so record this sample as unknown.
         return WriteSample(now, None, doubt=doubt)
     if verdict.vote.leader and any(problem.cause is SHORT_LIVED for problem in problems):
-        # The page about short-lived leaders keeps firing until the new leader has lasted. That leader may
-        # already accept writes, so the sample is unknown.
+        # New leaders have kept failing within seconds, and there is a leader again. The problem keeps firing
+        # until that leader has stayed for a while, although it may already accept writes. So it is unknown
+        # whether writes work.
         return WriteSample(now, None, doubt=doubt)
     if verdict.has_leader is False:
         return WriteSample(now, False, limits.suspect_after, doubt)
@@ -92,18 +96,19 @@ def sample_of(state: ClusterState, verdict: Verdict, now: float, *, sees_leader:
 
 
 def _hides_main_loop(state: ClusterState, leader: str | None, now: float) -> bool:
-    """Return whether the leader of a Go service could hang unnoticed, because no sidecar hears its main loop.
+    """Return whether the leader is a Go service whose main loop no sidecar has seen working lately.
 
-    With a Go service, the sidecar also sends no request that would show whether the leader works.
+    Such a leader could hang unnoticed, because the sidecar sends a Go service no request that would test it.
     """
     return bool(state.inputs.up.get("observer")) and leader in unheard_main_loops(state, now)
 
 
 def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
-    """Return the earliest time at which an outage may have begun.
+    """Return the earliest time at which writes may have stopped, for the problem ``outage``.
 
-    The outage can be older than its problem. If a voter's fault was confirmed only just before the outage, or
-    later, the outage may have begun with that fault.
+    Writes can stop before the sidecars detect the outage. So the start of a voter's fault counts as a
+    possible start too, unless that fault was confirmed more than ``MAX_GAP`` before the outage. For example,
+    n2 hangs at 0 s, that is confirmed at 10 s, and the outage is detected at 12 s. The result is then 0 s.
     """
     faults = (
         problem.since

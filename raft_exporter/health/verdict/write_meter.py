@@ -87,9 +87,11 @@ class WriteMeter:
             was_outage, self._is_outage = self._is_outage, False
             if before is None or before.term == status.term:
                 return None
-            # Unless the verdict has confirmed an outage, the gap counts only if it looks like an election.
-            # Two cases do not: a leader that was cut off hears of its successor late, and a leadership
-            # transfer takes less than a HeartbeatTimeout.
+            # The time between the two leaders counts as blocked writes if the verdict has confirmed an
+            # outage, or if it looks like an ordinary election. An election takes between one HeartbeatTimeout
+            # and ``no_leader_after``. A shorter gap is a leadership transfer. If this node was the old
+            # leader, the gap proves nothing: the node may have been cut off, and have heard of its successor
+            # late.
             took = node.leader_since - before.contact_at
             is_election = not before.is_own and limits.heartbeat_timeout <= took <= limits.no_leader_after
             return (
@@ -106,10 +108,14 @@ class WriteMeter:
     def _progress(
         self, state: ClusterState, own: Member, status: NodeStatus, stuck_since: float | None
     ) -> Measurement | None:
-        """Return the period for which this leader has been blocked, or else the moment when it last worked.
+        """Return whether this node, which leads, makes progress, as a period of blocked or working writes.
 
-        Four things must make progress: the main loop, the commits, the present call of the state machine, and
-        the queue of the state machine. None if not all of them have worked since the election.
+        Writes need progress in four places: the main loop, the commits, the present call of the state
+        machine, and the queue of the state machine.
+
+        If one of them is stuck, the result is the period for which it has been stuck. Otherwise, the result
+        is a single moment of working writes: the last time by which all four had made progress. If that
+        moment is before this node's election, the result is None.
         """
         node, at = state.node, state.node.status_at
         main_loop = max(own.main_loop_heard_at, node.leader_since)

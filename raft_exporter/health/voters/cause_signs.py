@@ -85,10 +85,12 @@ def _ignores_probes(voter_input: VoterInput) -> bool:
 
 
 def _lacks_entries(voter_input: VoterInput, trends: Trends) -> bool:
-    """Return whether this node is behind the leader, which shows that its existing connections fail too.
+    """Return whether this node's log is behind the leader's.
 
-    A port that accepts no new connections is then only a symptom of a network fault. For example, some
-    servers do one TLS handshake at a time. If the leader's large packets are lost, its handshake hangs, and
-    all others wait behind it.
+    The caller uses this if the node's Raft port accepts no new connections. A log that is behind shows that
+    the existing connections fail too, so the cause is the network, and not the port.
+
+    For example, some servers do one TLS handshake at a time. If the network drops the leader's large packets,
+    the leader's handshake hangs, and all other new connections wait behind it.
     """
     return (trends.log.behind.get(voter_input.own_id or "") or 0.0) > CAUGHT_UP

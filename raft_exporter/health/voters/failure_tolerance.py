@@ -50,16 +50,18 @@ def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | 
         else:
             online += forced == State.ONLINE
             unknown += forced == State.UNKNOWN
-        # An override can take a voter out of the failure tolerance, but can't put a failed one in.
+        # An override can only lower the failure tolerance. A voter that is forced to a state such as
+        # ``offline`` does not count. A voter that is forced to ``online`` counts only if it really works.
         if forced in {IGNORE, State.ONLINE}:
             counting += voter.standing is Standing.COUNTS
             without_log += voter == UNKNOWN_LOG
         possible += voter.standing is not Standing.LOST
     lost = possible < needed and not participation.leads_fewer_members(voter_input)
-    # Voters at risk add no tolerance, but still help to commit. So the tolerance is negative only if the
-    # quorum is lost.
+    # A voter at risk is not in ``counting``, although it may still confirm writes. With three voters of which
+    # two are at risk, the sum is 1 - 2 = -1. A negative tolerance means a lost quorum, so use 0 as long as
+    # the quorum is not lost.
     tolerance = counting + without_log - needed if lost else max(counting + without_log - needed, 0)
-    # A voter with an unknown log may be behind. So the failure tolerance is unknown if it would be above 0
-    # with that voter.
+    # ``tolerance`` assumes that the voters with an unknown log have caught up. If they are behind, the real
+    # tolerance is lower. So with such a voter, a tolerance above 0 is reported as unknown.
     is_known = not unknown and not (without_log and tolerance > 0)
     return Quorum(len(present), needed, online, unknown, tolerance if is_known else None, lost)

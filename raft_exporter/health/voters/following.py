@@ -20,15 +20,15 @@ _OPINION_AGE: Final = 35.0
 _UNTRUSTED: Final = signs_of(Failure.UNTRUSTED_CERTIFICATE)
 _INVALID: Final = signs_of(Failure.INVALID_CERTIFICATE)
 _MISSED: Final = ("failed", "not_following")
-"""The values of ``absence`` with which the leader's sidecar reports a voter that the leader misses."""
+"""The values of ``absence`` in the report of the leader's sidecar that mean: this voter does not follow."""
 
 
 def following(voter_input: VoterInput) -> dict[str, bool]:
     """Return, by id, whether each member follows the leader. A member is left out if no source can tell.
 
-    The member's own sidecar knows best. Without its answer, the leader's view is used, but only as evidence
-    that the member does not follow. An autopilot can call a server healthy that has received nothing for
-    minutes.
+    The report of the member's own sidecar decides. If that report does not tell, the leader's view can show
+    that the member does not follow. The leader's view never counts as proof that a member follows, because an
+    autopilot can call a server healthy although that server has received nothing for minutes.
     """
     named = (received.report.leader for received in voter_input.credible.values() if received.report.leader)
     leader = voter_input.any_leader or next(named, None)
@@ -39,7 +39,10 @@ def following(voter_input: VoterInput) -> dict[str, bool]:
 
 
 def unknown_following(voter_input: VoterInput, peers: Collection[str]) -> set[str]:
-    """Return the ``peers`` for which neither their sidecar nor the leader's can tell if they follow."""
+    """Return the ``peers`` of which it is unknown whether they follow the leader.
+
+    For such a member, neither its own sidecar nor the leader's sidecar gives an answer.
+    """
     if not peers:
         return set()
     leader = voter_input.leader.id or ""

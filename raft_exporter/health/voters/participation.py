@@ -49,11 +49,12 @@ def any_log_changed(voter_input: VoterInput, since: float) -> bool:
 
 
 def leads_fewer_members(voter_input: VoterInput) -> bool:
-    """Return whether a working leader suggests that the cluster has fewer members than this sidecar lists.
+    """Return whether the cluster seems to have fewer members than this sidecar lists, because a leader works.
 
-    A leader without a majority steps down. So if the leader's main loop works, and no Raft configuration
-    confirms the static or stored members, the missing ones may have left the cluster. The quorum then does
-    not count as lost.
+    Without a Raft configuration, the sidecar takes the members from its settings or its database, and that
+    list can be out of date. Suppose that it lists five voters, three of them are down, and the leader's main
+    loop still works. A leader without a majority would step down, so some of the three may have left the
+    cluster. The quorum then does not count as lost.
     """
     leader = (
         None if _are_members_confirmed(voter_input) else voter_input.members.get(voter_input.leader.id or "")
@@ -111,8 +112,8 @@ def is_behind_firewall(voter_input: VoterInput, member: Member) -> bool:
         return member.detected.reason is Reason.REFUSED and _connects(contact, member.detected.since)
     if member.detected.reason is not Reason.MAIN_LOOP_SILENT:
         return runs_but_refuses(voter_input, member)
-    # This sidecar can't connect to the leader, so its probes have not tested the leader's main loop. The
-    # leader counts as hung only if its own sidecar finds that.
+    # The leader's main loop seems silent, but this sidecar's probes can't connect, and so have not tested it.
+    # Assume that the leader works, unless the leader's own sidecar finds that it hangs.
     if member is voter_input.own:
         return not member.evidence.main_loop_stopped
     return contact is None or not contact.unanswered
@@ -121,9 +122,10 @@ def is_behind_firewall(voter_input: VoterInput, member: Member) -> bool:
 def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
     """Return whether a firewall on this host may be the only reason why a follower seems to have failed.
 
-    The evidence is that the probes of the leader stopped connecting at the same moment, although the leader's
-    heartbeats still arrive. This applies only if there is no recent report of another sidecar that could
-    decide it.
+    That is likely if this sidecar's probes to the follower and to the leader stopped connecting at the same
+    moment, although the leader's heartbeats still arrive.
+
+    If another sidecar has reported lately, the result is False, because its report is better evidence.
     """
     leader, limits = voter_input.members.get(voter_input.leader.id or ""), voter_input.thresholds
     if leader is None or voter_input.credible:
@@ -139,7 +141,11 @@ def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
 
 
 def _are_members_confirmed(voter_input: VoterInput) -> bool:
-    """Return whether the voters are those of a Raft configuration: of this node, or in a report."""
+    """Return whether a Raft configuration confirms this sidecar's list of voters.
+
+    That is so if this node has reported its configuration, or if another sidecar reports a configuration with
+    the same voters.
+    """
     voters = {member.server.id for member in voter_input.members.voters}
     reported = (received.report.configuration for received in voter_input.credible.values())
     return voter_input.has_configuration or any(

@@ -133,7 +133,11 @@ def voters_of(voter_input: VoterInput, log: LogHistory, faults: MemberFaults) ->
 
 
 def _cannot_return(voter_input: VoterInput, member: Member, absence: Absence, faults: MemberFaults) -> bool:
-    """Return whether a voter seems to be on its way back, but is still cut off."""
+    """Return whether a voter that is recovering or catching up has a fault that keeps it from rejoining.
+
+    For a recovering voter, the fault is that the probes can't connect to it. For a voter that is catching up,
+    it is that another node can't reach it, or that its Raft certificate is rejected.
+    """
     if absence is Absence.RECOVERING:
         return member.unconnected_for(voter_input.thresholds, voter_input.now) is not None
     if absence is not Absence.CATCHING_UP:
@@ -212,8 +216,8 @@ def _failure(voter_input: VoterInput, member: Member, log: LogHistory, faults: M
         return Voter(Standing.AT_RISK if still_writes else Standing.LOST, "has a full disk", Absence.FAILED)
     if detected.reason is Reason.INSTALLING_SNAPSHOT:
         return _lost("is installing a snapshot", Absence.CATCHING_UP)
-    # Check the lag too, because ``replication_stalled`` keeps firing for a HeartbeatTimeout after the member
-    # has caught up.
+    # ``faults.without_entries`` comes from the problem ``replication_stalled``, which keeps firing for a
+    # HeartbeatTimeout after the member has caught up. So ignore that fault if the member's log is up to date.
     without_entries = peer in faults.without_entries and not keeps_up
     # A member that has just returned may be restoring a snapshot, which looks like a stall, or like a log
     # that gets no entries.
@@ -231,9 +235,10 @@ def _lost(why: str, absence: Absence) -> Voter:
 
 
 def _unless_refuted(failure: Voter, voter_input: VoterInput, member: Member, log: LogHistory) -> Voter:
-    """Return ``failure``, or a better rating if evidence shows that the voter still works in Raft.
+    """Return the rating of a voter that seems to have failed, after a look for evidence that it still works.
 
-    Observed progress outweighs what refused probes or a full disk suggest.
+    ``failure`` is the rating without such evidence. For example, a voter that refuses this sidecar's probes
+    seems lost. If it keeps storing new log entries, it is only at risk.
     """
     if participation.is_behind_firewall(voter_input, member):
         return _UNREACHABLE
@@ -287,9 +292,10 @@ def _lasting_absence(peer: str, log: LogHistory, faults: MemberFaults) -> Absenc
 
 
 def is_rolling_restart(voter_input: VoterInput, member: Member) -> bool:
-    """Return whether all other voters have restarted too, since the first of a member's last four failures.
+    """Return whether a member's repeated failures are rolling restarts, and not crashes.
 
-    Those failures are then explained by rolling restarts, and are not crashes.
+    That is so if every other voter has restarted in the same period. The period begins with the oldest of the
+    member's last four failures.
     """
     others = (other for other in voter_input.members.voters if other is not member)
     return all(other.failed_since(member.first_failure_at) for other in others)
