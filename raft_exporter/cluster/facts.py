@@ -41,7 +41,7 @@ class MemberEvidence(Struct):
     process_at: float = NEVER
     """The last answered TLS or TCP probe. It proves that the process is up, but not its main loop."""
     main_loop_at: float = NEVER
-    """The last answered Raft probe. It proves that the main loop runs."""
+    """When the member's main loop last worked, as an answered Raft probe, telemetry or a commit shows."""
     opaque_at: float = NEVER
     """When a process at the member's Raft port last closed a probe without an answer.
 

@@ -183,7 +183,8 @@ def enough_of(lost: int, needed: int) -> str:
 def _time_to_catch_up(inputs: CheckInput) -> float:
     """Return the seconds that ``quorum_lost`` waits for voters that are back, but still catching up.
 
-    With a leader, that is the time to send a snapshot. Without one, it is the time for an election.
+    With a leader, that is the time to send a snapshot. It is the time for an election instead if there is no
+    leader, or if the member that is still named as the leader has itself just restarted.
     """
     has_restarted = inputs.absent.get(inputs.leader.id or "") is Absence.CATCHING_UP
     return (
