@@ -54,10 +54,11 @@ def _warn(text: str) -> None:
 
 
 def _on_this_host(section: _S, place: str) -> _S:
-    """Return a section without the files whose folder does not exist on this host, and warn about each.
+    """Return a copy of a configuration section without the file settings that this host can't check.
 
-    ``place`` is the beginning of the warning: the name of the configuration file, and the path of the
-    section.
+    A file can't be checked if its folder does not exist here. The function unsets each such setting, and
+    prints a warning. ``place`` is the beginning of that warning: the name of the configuration file, and the
+    path of the section.
     """
     changes: dict[str, object] = {}
     for field in fields_of(type(section)):
@@ -66,8 +67,8 @@ def _on_this_host(section: _S, place: str) -> _S:
             changes[field.name] = _on_this_host(value, f"{place}{field.name}.")
         elif isinstance(value, str) and value != field.default and FILE in unwrap(field.type)[1]:
             folder = Path(value).parent
-            # Check only absolute paths: the warning shows the path, and a relative one may be a secret that
-            # was pasted in place of its file.
+            # Check only absolute paths, because the warning prints the folder. A value that looks like a
+            # relative path may be a secret that the user has pasted in place of a file name.
             if folder.is_absolute() and _is_missing(folder):
                 _warn(one_line(f"{place}{field.name}: the folder {folder} does not exist"))
                 changes[field.name] = None

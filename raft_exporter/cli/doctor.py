@@ -100,10 +100,11 @@ def _read(file: BinaryIO) -> ServerLog:
 
 
 def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]) -> HostService:
-    """Return the service of the sidecar's server on this host.
+    """Return the systemd units and the process of the server that the sidecar monitors.
 
-    A sidecar that has started beside a stopped server does not know its system. If the host has only one
-    known server, or only one that does not listen, that server is taken to be the sidecar's.
+    If the server has been down since the sidecar started, the sidecar does not know whether it is Vault,
+    Consul or another system. The function then guesses. It takes the only known server on this host, or else
+    the only one that does not listen on a port.
     """
     if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
         found = known_services(system)
@@ -154,7 +155,11 @@ def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Sec
 
 
 def _summary(checks: Sequence[Check]) -> Section:
-    """Return the notes about unusual settings, and one line for passing checks and optional hints."""
+    """Return a short summary of the checks that do not fail.
+
+    A table shows the hints about unusual settings. One line below it counts the passing checks, and names the
+    optional hints, such as those about unused features.
+    """
     hints = [each for each in checks if each.ok is None and each.hint]
     optional = [each for each in hints if each.text in _UNUSED or each.name == _BLIND_SPOT]
     notes = [each for each in hints if each not in optional]

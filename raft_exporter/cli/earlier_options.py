@@ -9,7 +9,11 @@ import click
 
 
 class EarlierOptions(click.Command):
-    """A command that also accepts the options in ``without_effect``, each with a reason or a replacement."""
+    """A command that accepts obsolete options, and only warns about them.
+
+    ``without_effect`` maps each such option to a text for the warning: why it has no effect, or what to use
+    instead.
+    """
 
     def __init__(self, *args: Any, without_effect: Mapping[str, str], **settings: Any) -> None:
         super().__init__(*args, **settings)

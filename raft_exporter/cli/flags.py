@@ -52,7 +52,7 @@ RunFlags: TypeAlias = Mapping[str, str | bool | tuple[str, ...] | None]
 
 
 def _checked(parse: Callable[[str], object]) -> Callable[[str], str]:
-    """Return a parser that only checks the text."""
+    """Return a function that validates a text with ``parse``, and then returns the text unchanged."""
 
     def parse_text(text: str) -> str:
         parse(text)

@@ -41,13 +41,16 @@ def health(sidecars: SidecarChoice, *, json: bool) -> None:
         show_json(found)
     else:
         word = headline(found.status, found.checks, found.confirming)
-        # Print "ok" in place of "muted", because scripts read this first line, and do not know that word.
+        # The first line is the status word. Scripts read it, and do not expect "muted". So print "ok" if all
+        # problems are muted.
         show(OK if word == MUTED else word)
         is_terminal = sys.stdout.isatty()
-        # A script can also compare the whole output with "ok", so a healthy cluster prints nothing else.
+        # Some scripts compare the whole output with "ok". So in a pipe, print only that word if the cluster
+        # is healthy.
         is_bare = found.effect == Effect.HEALTHY and not is_terminal
-        # Print the line that sums up the cluster, such as "At risk", only into a pipe. In a terminal, it
-        # would look like a second status word, and each problem's text begins with its effect anyway.
+        # In a pipe, also print the line that sums up the cluster, such as "At risk". A terminal does not get
+        # that line: it would look like a second status word, and each problem's text already begins with the
+        # effect on the cluster.
         if not is_bare and not is_terminal:
             Terminal().show(EffectLine(found))
         Terminal().show(

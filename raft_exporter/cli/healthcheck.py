@@ -85,8 +85,8 @@ def _request(url: SplitResult) -> str | None:
     try:
         return _check_status(connection, url.path)
     except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError, BrokenPipeError):
-        # The server requires a client certificate, and asyncio then closes the connection without a TLS
-        # alert. Only a running event loop does that, so the sidecar is healthy.
+        # A sidecar that requires a client certificate closes the connection in this way, because asyncio
+        # sends no TLS alert. Closing the connection needs a running event loop, so the sidecar is healthy.
         return None
     except ssl.SSLError as error:
         if "_ALERT_" in (error.reason or ""):

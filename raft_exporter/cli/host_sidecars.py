@@ -65,7 +65,8 @@ def _at_usual_ports(sidecars: Sequence[HostSidecar]) -> list[HostSidecar]:
         with suppress(ClientError):
             ports[SidecarClient(_local_url(port)).cluster().node.system] = port
     instances = {each.unit.instance for each in sidecars}
-    # The plain unit has no instance name. It gets the port whose system belongs to no instance.
+    # A unit such as raft-exporter@vault is found by the system in its name. The plain unit raft-exporter has
+    # no system in its name, so it gets the first port that no such unit claims.
     ports[""] = next((port for system, port in ports.items() if system not in instances), 0)
     return [
         HostSidecar(each.unit, _local_url(port), port) if (port := ports.get(each.unit.instance, 0)) else each

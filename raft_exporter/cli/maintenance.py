@@ -41,7 +41,10 @@ _whole_host_option: Final = click.option(
 
 
 class _Turn(NamedTuple):
-    """The override with which a member waits for its restart. ``is_own``: whether this command has set it."""
+    """A member's place in the queue for a restart: the override that mutes it and requests the reservation.
+
+    ``is_own`` is true if this command has set the override, and false if it reuses an existing one.
+    """
 
     client: SidecarClient
     peer: str
@@ -204,7 +207,10 @@ def _queue(
 
 
 def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: ActiveOverride) -> None:
-    """Warn if the other sidecars have not reserved the restart, or can't end the maintenance."""
+    """Warn if the other sidecars have not reserved the restart, or have not received the override.
+
+    A host whose sidecar lacks the override can't end the maintenance.
+    """
     if advice.not_reserved:
         show(f"raft-exporter: warning: {advice.not_reserved}", err=True)
         return
@@ -241,7 +247,8 @@ def _wait_for_turns(
 def _is_pending(advice: RestartAdvice) -> bool:
     """Return whether a restart is safe, but the sidecars have not yet reserved it for this member.
 
-    A sidecar that makes no reservations, as without reports, never counts as pending.
+    A sidecar that exchanges no reports with the others makes no reservations. With such a sidecar, the result
+    is always false.
     """
     return advice.safe and advice.reserved is False
 
@@ -253,8 +260,8 @@ def _override_of(client: SidecarClient, peer: str) -> ActiveOverride | None:
 def _is_active(client: SidecarClient, peer: str, own: ActiveOverride | None, texts: tuple[str, str]) -> bool:
     """Return whether the override that this command has set is still the member's active one.
 
-    ``own`` is None if the request that set it got no answer. ``texts``, its author and reason, then identify
-    it.
+    ``own`` is that override, as the sidecar returned it. It is None if the sidecar did not answer the
+    request. The override is then recognized by its author and its reason, which are in ``texts``.
     """
     active = _override_of(client, peer)
     if active is None:

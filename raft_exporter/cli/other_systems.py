@@ -25,9 +25,12 @@ def health_of(client: SidecarClient) -> HealthView:
 def other_systems(
     sidecars: SidecarChoice, asked: SidecarClient, command: str, *, only_problems: bool = False
 ) -> Iterator[Paragraph]:
-    """Yield which system has answered, and the first problem of each other one, with the command for it.
+    """Yield the lines that tell the user about the other systems on this host.
 
-    With ``only_problems``, yield nothing if all others are ok.
+    The first line names the system that the output is about, such as Consul. For each other system that is
+    not ok, two lines follow: its first problem, and the command that shows the details.
+
+    With ``only_problems``, yield nothing if all other systems are ok.
     """
     if asked.system not in sidecars.candidates:
         return

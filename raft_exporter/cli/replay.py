@@ -24,7 +24,11 @@ _KNOWN: Final = frozenset(State) - {State.UNKNOWN}
 
 
 class Settings(Struct, frozen=True):
-    """The thresholds, by name, and the HeartbeatTimeout in seconds that replace the recorded ones."""
+    """The values that a replay uses in place of the recorded ones.
+
+    ``thresholds`` has the changed thresholds by name. ``heartbeat_timeout`` is in seconds, and None keeps the
+    recorded HeartbeatTimeout.
+    """
 
     thresholds: dict[str, float] = {}
     heartbeat_timeout: float | None = None
@@ -41,10 +45,13 @@ AS_RECORDED: Final = Settings()
 
 
 class StateChange(Struct, frozen=True):
-    """The new state of a member at the time ``at`` of the replay (as a Unix time: ``wall``).
+    """A change of one member's detected state during a replay.
 
-    ``before`` is None if the member joined or was restored as offline, ``after`` is None if it left.
-    ``silent_for`` is the time since the last contact in seconds, None if there was none.
+    - ``at`` is the time on the replay's clock, and ``wall`` is the same moment as a Unix time.
+    - ``before`` is None if the member has just joined. It is also None if the sidecar had restarted, and had
+      loaded the member's state "offline" from its database.
+    - ``after`` is None if the member has left the cluster.
+    - ``silent_for`` is the number of seconds since the last contact, or None if there was no contact.
     """
 
     at: float
@@ -60,7 +67,7 @@ class Replay:
 
     def __init__(self, settings: Settings = AS_RECORDED) -> None:
         self.thresholds: Thresholds | None = None
-        """The thresholds at the beginning; None without any records."""
+        """The thresholds with which the replay began. None until the first record has been replayed."""
         self.records = 0
         self.at = 0.0
         """The replay's time at the latest record, in seconds. It continues from one recording to the next."""
@@ -164,7 +171,10 @@ class Summary:
     flips: int = 0
     """The number of state changes, without those from or to ``unknown``."""
     detected_after: list[float | None] = field(default_factory=list)
-    """For each change to offline the time since the last contact; None if there was no contact."""
+    """How long each detection of "offline" took, in seconds since the last contact with the member.
+
+    An entry is None if there had been no contact.
+    """
     offline_seconds: float = 0.0
 
 

@@ -111,7 +111,10 @@ def _load(file: Path) -> _Bundle:
 
 
 def _set_names(sidecars: dict[PurePosixPath, _Sidecar], names: dict[str, str]) -> None:
-    """Replace the ids with the ``names``. A name that is not unique also gets its folder."""
+    """Name each sidecar after its member. ``names`` maps the member ids to the member names.
+
+    If two sidecars get the same name, each one's folder in the bundle is added in brackets.
+    """
     for sidecar in sidecars.values():
         sidecar.name = names.get(sidecar.name, sidecar.name)
     uses = Counter(sidecar.name for sidecar in sidecars.values())
@@ -121,7 +124,10 @@ def _set_names(sidecars: dict[PurePosixPath, _Sidecar], names: dict[str, str]) -
 
 
 def _gaps(bundle: _Bundle, since: float) -> Iterator[str]:
-    """Yield a sentence for each part of the period that the file lacks."""
+    """Yield a note for each sidecar whose events after the Unix time ``since`` are incomplete in the bundle.
+
+    Also yield a note if all events in the bundle are older than ``since``.
+    """
     for each in bundle.sidecars:
         if each.events is None:
             yield f"The file has no events from the sidecar of {each.name}."

@@ -35,7 +35,10 @@ _UNCERTAIN: Final = (
 )
 
 _Named: TypeAlias = Mapping[str, tuple[str, Sequence[MemberView]]]
-"""For each system in which a name fits a member: that name, and the members that it fits."""
+"""The result of looking up a member's name, such as n2, in each system.
+
+The key is a system that has a matching member. The value is the name, and the members that match it.
+"""
 
 
 class RestartedServer(NamedTuple):
@@ -50,7 +53,10 @@ class RestartedServer(NamedTuple):
     is_certain: bool = True
 
     def advice(self) -> RestartAdvice:
-        """Return the restart advice. The restart is safe only if it is safe for each of ``peers``."""
+        """Return whether this server can be restarted safely, according to its system's sidecar.
+
+        If ``peers`` has several candidates for the server, the restart must be safe for each of them.
+        """
         answers = [self.client.restart_advice(peer) for peer in self.peers]
         if refusal := next((each for each in answers if not each.safe), None):
             reasons = [for_system(each, self.client.system) for each in refusal.reasons]
@@ -92,7 +98,11 @@ def restarts_of(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Serv
 
 
 def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, ServersBySystem]:
-    """Return, for the id of each member of the first system, the servers that its restart stops."""
+    """Return, by member id, the servers that stop when that member's host restarts.
+
+    If this host has sidecars for several systems, the keys are the members of the first system in
+    ``sidecars.all()``.
+    """
     clients = sidecars.all()
     views = _views(clients)
     system, view = next(iter(views.items()))
@@ -106,7 +116,8 @@ def restarts_of_all_members(sidecars: SidecarChoice) -> dict[str, ServersBySyste
 def _views(clients: Mapping[str, SidecarClient]) -> dict[str, ClusterView]:
     views = {system: client.cluster() for system, client in clients.items()}
     for system, view in views.items():
-        # Until a sidecar knows the voters, it lists at most its own node.
+        # A sidecar that does not know the voters yet can still list its own node. So with several systems, a
+        # list of members is not enough: each sidecar must also know the voters.
         if all(each.removed for each in view.members) or (len(views) > 1 and not view.quorum.voters):
             raise ClientError(f"{clients[system].label} does not know the members yet")
     return views
@@ -126,8 +137,10 @@ def _with_other_systems(
 ) -> ServersBySystem:
     """Return the ``named`` servers, followed by the servers of the other systems on the same host.
 
-    The members that the name fits are the "anchors": their addresses show which host is meant.
-    UnknownMemberError if the name means different hosts in different systems.
+    Suppose that the user names n2, which is a Consul member. The Vault member vault-2 runs on the same host,
+    so the result has both. The code calls n2 an "anchor": its address shows which host the user means.
+
+    UnknownMemberError if the name matches members of two systems, and those members are on different hosts.
     """
     restart = {system: RestartedServer(clients[system], [name]) for system, (name, _) in named.items()}
     for system, view in views.items():

@@ -111,7 +111,8 @@ def rules(
     if (site, target, format_) != (Site(), "prometheus", "prometheus"):
         texts = {name: _dumped(adapted_rules(text, site, target)) for name, text in texts.items()}
     if alerts_only:
-        # Empty the other rule files that an earlier call has written, because Prometheus may still load them.
+        # Only the alert rules are wanted. If the folder still has files with recording rules from an earlier
+        # run of this command, overwrite them with empty ones, because Prometheus may still load them.
         emptied = {name: "groups: []\n" for name in texts if to is not None and (to / name).exists()}
         texts = (emptied if format_ == "prometheus" else {}) | {ALERT_FILE: texts[ALERT_FILE]}
     if format_ == "kubernetes":
@@ -124,7 +125,10 @@ def rules(
 
 
 def _check_alert_labels(site: Site) -> None:
-    """Refuse an ``--alert-label`` whose name the rules use themselves, and remove from their alerts."""
+    """Raise click.BadParameter if an ``--alert-label`` has a reserved name, such as ``raft_check``.
+
+    The rules use those labels internally, and remove them from their alerts.
+    """
     for name, _, _ in (each.partition("=") for each in site.alert_label):
         if name in OF_VERDICT:
             raise click.BadParameter(
@@ -144,7 +148,10 @@ def _dumped(document: dict[str, Any]) -> str:
 
 
 def _records_earlier_series(folder: Path) -> bool:
-    """Return whether files that this command replaces record the series of the first release."""
+    """Return whether the rule files in ``folder`` have the recording rules of raft-exporter's first release.
+
+    If they do, the new files keep those rules, as with ``--earlier-series``.
+    """
     for name in (RULE_FILES[0], EARLIER_RULE_FILE, _KUBERNETES_FILE):
         with suppress(OSError):
             if b"record: cluster:raft_voters:sum\n" in (folder / name).read_bytes():

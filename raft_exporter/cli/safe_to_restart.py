@@ -134,7 +134,10 @@ def next_advice(restarts: Mapping[str, ServersBySystem]) -> dict[str, RestartAdv
 
 
 def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
-    """Return the restart advice of the host's first system, which decides the order of the restarts."""
+    """Return the first entry of ``advice``, which has the restart advice of each system on one host.
+
+    Only that first system decides the order in which the hosts restart. For example, its leader comes last.
+    """
     return next(iter(advice.values()))
 
 

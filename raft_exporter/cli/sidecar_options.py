@@ -31,7 +31,8 @@ _FILE: Final = click.Path(exists=True, dir_okay=False)
 def with_client(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options that select a sidecar, and pass its client to the command as first argument.
 
-    If the command has a parameter ``peer``, that name can select the system.
+    A host can run several sidecars, such as one for Consul and one for Nomad. If no option selects one, and
+    the command has a parameter ``peer``, it gets the sidecar whose cluster has that member.
     """
 
     @functools.wraps(command)
@@ -54,9 +55,10 @@ class SidecarChoice:
         self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
-        """The sidecars of this host, if any of them is an instance of systemd's template unit.
+        """The sidecars of this host among which a command chooses.
 
-        Otherwise, the list is empty, and commands use the default socket or port.
+        The list is filled only if the host uses systemd's template unit, as in ``raft-exporter@vault``. On
+        other hosts it is empty, and commands use the default socket or port.
         """
 
     @functools.cached_property
@@ -65,7 +67,10 @@ class SidecarChoice:
         return {} if self.url or self.system or len(self._on_host) < 2 else self._by_system()
 
     def one(self, member: str = "") -> SidecarClient:
-        """Return the sidecar to ask: the one that an option selects, or else that of ``system_of(member)``.
+        """Return the one sidecar that a command should ask.
+
+        ``--system`` or ``--url`` selects it. Without these options, on a host with several sidecars,
+        :meth:`system_of` chooses it by the name ``member``.
 
         If the host has other sidecars, a note on standard error names them.
         """
@@ -81,11 +86,15 @@ class SidecarChoice:
         return client
 
     def system_of(self, member: str) -> str:
-        """Return the system, such as Consul, whose sidecar gets an operator's override of ``member``.
+        """Return the system, such as Consul, whose sidecar should handle a command about ``member``.
 
-        If exactly one system has a member with exactly this name or id, that is the one. Otherwise, it is the
-        first system in which the name fits a member, or whose sidecar can't list its members. The result is
-        empty if there is no choice, because :attr:`candidates` is empty.
+        The first rule that applies decides:
+
+        - All sidecars list their members, and only one system has a member with exactly this name or id. The
+          result is that system.
+        - Otherwise, it is the first system that may have the member: ``member`` matches one of its members,
+          for example by address, or its sidecar can't list the members.
+        - Otherwise, it is the first of the :attr:`candidates`, or empty if there are none.
         """
         members = {system: _members_of(each) for system, each in self.candidates.items()} if member else {}
         fitting = [

@@ -11,7 +11,7 @@ from typing import Final
 from raft_exporter.cli.site_options import Site
 
 GROUPING: Final = "(cluster, namespace"
-"""The text with which each grouping clause in the shipped dashboards' queries begins."""
+"""How each label list in the shipped dashboards' queries begins, as in ``by (cluster, namespace)``."""
 
 RUNBOOK_LINK: Final = "${sidecar:raw}/page/runbook.html"
 """The address of the runbook in the shipped dashboards."""

@@ -16,7 +16,10 @@ _F = TypeVar("_F", bound=Callable[..., Any])
 
 
 class Site(Struct, frozen=True):
-    """The labels and addresses of one Prometheus. The shipped files have the defaults."""
+    """The labels and URLs of a user's monitoring setup, to which the rules and dashboards are adapted.
+
+    The default values are those that the shipped rule files and dashboards use.
+    """
 
     cluster_label: str = "cluster"
     keep_label: tuple[str, ...] = ("namespace",)

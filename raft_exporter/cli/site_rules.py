@@ -21,7 +21,10 @@ RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
 _PART: Final = re.compile(
     r'\(cluster(?:, namespace)?(?=[,)])|(?<![\w:"])(up|raft_up|raft_[a-z]+_\w+)(?![\w:])(\{?)'
 )
-"""Matches what is adapted in a rule's expression: a list of cluster labels, or a scraped metric's name."""
+"""Matches the parts of a rule's PromQL that depend on the user's Prometheus.
+
+These are the label list ``(cluster, namespace``, and the names of scraped metrics such as ``raft_up``.
+"""
 _ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
 """Matches the part of a rule's expression that reads the series ``ALERTS``."""
 
@@ -125,10 +128,11 @@ def _add_default_label(rule: dict[str, Any], name: str, value: str) -> None:
 
 
 def _query_the_texts(rule: dict[str, Any], site: Site) -> None:
-    """Remove the text labels from a rule's result, and let its annotations query them instead.
+    """Change a rule so that its annotations get the alert's texts from a query, not from its labels.
 
-    This is for vmalert 1.97 to 1.140, which can't remove a label from an alert. Each new text would otherwise
-    be a new alert.
+    The sidecars export texts such as the title in labels (``TEXT_LABELS``). vmalert 1.97 to 1.140 can't
+    remove such a label from an alert, so each change of a text would start a new alert. The changed
+    expression therefore drops these labels from its result.
     """
     rule["expr"] = f"max without ({', '.join(TEXT_LABELS)}) (\n{textwrap.indent(rule['expr'], '  ')})\n"
     metric, names, matchers = "raft_cluster_witness", list(site.identity), [site.selector.replace("%", "%%")]

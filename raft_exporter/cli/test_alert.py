@@ -46,9 +46,9 @@ class _Journey:
         return True
 
     def arrives(self, stage: str, has_it: Callable[[], bool], why_not: Callable[[], str]) -> None:
-        """Wait until the test alert has reached a stage, and print that.
+        """Wait until ``has_it`` shows that the test alert has reached ``stage``, and print that stage.
 
-        After the timeout, raise ``why_not``.
+        After the timeout, raise an error with the explanation that ``why_not`` returns.
         """
         if not self.within_patience(has_it):
             raise _stuck(why_not())

@@ -25,43 +25,50 @@ RaftWritesUnknown and RaftNodeIsolated are left out, because a sidecar with one 
 know what the others report.
 """
 _SUSPICIONS: Final = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"}
-"""The alerts that can fire on an unconfirmed problem.
+"""The alerts that can fire while the sidecars only suspect the problem, and have not confirmed it.
 
-For them, the metric ``raft_cluster_alert`` does not show whether they fire.
+The metric ``raft_cluster_alert`` does not show whether one of these alerts fires. So a rule that depends on
+one of them reads the series ``ALERTS`` instead.
 """
 
 
 def _needs_prometheus(row: InhibitRule, inhibited: str) -> bool:
-    """Return whether the rule of the alert ``inhibited`` needs an ``unless`` for the inhibit rule ``row``.
+    """Return whether the alert rule of ``inhibited`` needs an ``unless`` to replace the inhibit rule ``row``.
 
-    The rule needs one if no sidecar can decide the row. It also needs one if RaftTwoClusters inhibits the
-    alert in the whole cluster. The sidecars' pages normally do not suppress each other, but while there are
-    two clusters, the advice of the other alerts can destroy data.
+    For most warnings it does not, because the sidecars apply the row themselves. It does in three cases:
+
+    - ``row`` has a ``target_matcher``. The sidecars ignore such a row.
+    - One of the two alerts is not in ``_KNOWN_TO_SIDECARS``, so a sidecar can't apply the row.
+    - ``row`` lets RaftTwoClusters inhibit the alert in the whole cluster. Critical alerts normally do not
+      suppress each other. But while there are two clusters, following the other alert's advice can destroy
+      data.
     """
     is_dangerous = row.alert == "RaftTwoClusters" and row.reach is Reach.CLUSTER
     return is_dangerous or bool(row.target_matcher) or not {row.alert, inhibited} <= _KNOWN_TO_SIDECARS
 
 
 def _source(row: InhibitRule) -> str:
-    """Return the expression that is true while the inhibiting alert of the inhibit rule ``row`` applies.
+    """Return the PromQL expression that has a result while the inhibiting alert of ``row`` applies.
 
-    If possible, it reads ``raft_cluster_alert``, and not ``ALERTS``: the inhibiting alert can be suppressed
-    too, and some engines do not store ``ALERTS``.
+    Where possible, the expression reads the sidecars' metric ``raft_cluster_alert`` instead of the series
+    ``ALERTS``. There are two reasons. The inhibiting alert is missing from ``ALERTS`` if a third alert
+    suppresses it. Also, some rule engines do not store ``ALERTS``.
     """
     matcher = row.source_matcher.replace(" ", "")
     if row.alert in _SUSPICIONS or row.alert not in CHECK_OF_ALERT:
         return f'ALERTS{{alertname="{row.alert}", alertstate="firing"{matcher and f", {matcher}"}}}'
     check = f'raft_check="{CHECK_OF_ALERT[row.alert]}"'
-    # With a matcher, read the metric without ``last_over_time``, because the last sample of a dead sidecar
-    # must not hide a new page.
+    # If the row has a ``source_matcher``, read only the present samples. With ``last_over_time``, the last
+    # sample of a dead sidecar would still count, and could suppress a new critical alert.
     if matcher:
         return f"raft_cluster_alert{{{check}, raft_{matcher}}} >= 2"
     return f"last_over_time(raft_cluster_alert{{{check}}}[{PAGE_RANGE}s]) >= 2"
 
 
 def _unless(row: InhibitRule) -> str:
-    # A ``target_matcher`` selects the alerts in which one label is empty. The result of ``group by`` lacks
-    # that label, so ``unless`` removes only those alerts.
+    # A ``target_matcher`` such as peer="" limits the row to the alerts in which that label is empty. To get
+    # the same effect, the ``unless`` compares that label, and ``group by`` drops it from the right side. The
+    # right side then matches only the alerts whose label is empty.
     if row.target_matcher:
         label = row.target_matcher.removesuffix(' = ""')
         return (
@@ -91,7 +98,11 @@ def add_exceptions(rule: dict[str, Any]) -> None:
 
 
 def leave_out_parts(rule: dict[str, Any]) -> None:
-    """Change the rule of a warning in place, so that it ignores problems that are a part of another one."""
+    """Change a warning's alert rule in place, so that it does not fire for a consequence of another problem.
+
+    A sidecar marks such a consequence with the label ``raft_part_of``. The changed rule selects only the
+    series without that label.
+    """
     labels = rule.get("labels", {})
     if labels.get("severity") == "warning" and "check" in labels:
         own = f'raft_check="{labels["check"]}"'

@@ -15,7 +15,10 @@ _MAX_PORT: Final = 65_535
 
 
 def is_portless(address: str) -> bool:
-    """Return whether an address is neither empty nor ``host:port``, like a node's name on a message bus."""
+    """Return whether a Raft address has a form other than ``host:port``. An empty address does not count.
+
+    For example, a node on a message bus can have only its name as its address.
+    """
     match = _HOST_AND_PORT.fullmatch(address)
     return bool(address) and (match is None or int(match["port"]) > _MAX_PORT)
 
@@ -47,9 +50,15 @@ def at_loopback(servers: Iterable[Server]) -> set[str]:
 def differ(address: str, other: str) -> bool:
     """Return whether two addresses are certainly different.
 
-    A host name can resolve to any IP address, so a name and an IP address with the same port do not differ.
-    The result is also false if one address is empty, or if the ports are equal and ``address`` has a wildcard
-    host such as 0.0.0.0.
+    They are if their ports differ. With equal ports, they are if they have two different host names, or two
+    different IP addresses.
+
+    The result is false in the uncertain cases:
+
+    - One address is empty.
+    - The ports are equal, and one host is a name and the other an IP address. The name can resolve to that IP
+      address.
+    - The ports are equal, and ``address`` has a wildcard host such as 0.0.0.0.
     """
     ip, other_ip = ip_of(address), ip_of(other)
     if not address or not other:

@@ -30,33 +30,40 @@ class OwnKnowledge(NamedTuple):
     departed: Set[str]
     """The ids of the voters that have left the cluster, according to earlier reports of other sidecars."""
     log_index: int | None
-    """The node's last log index, which shows how new the node's Raft configuration is.
+    """The node's last log index.
 
-    None if the index is unknown, or if the configuration does not come from the node's own log.
+    Of two nodes, the one with the higher index has the newer Raft configuration.
+
+    None if the index is unknown. Also None if ``voters`` does not come from the node's own log, because the
+    index then does not show how recent ``voters`` is.
     """
     leaderless_for: float | None
     """The seconds since the node last had a leader. None if that is unknown."""
 
 
 def departed_voters(own: OwnKnowledge, reports: Iterable[Report]) -> set[str]:
-    """Return the voters that this sidecar knows, but that another sidecar's newer configuration lacks.
+    """Return the voters that this sidecar still lists, although other sidecars report that they have left.
 
-    The result is empty if less than a majority of the voters would remain. That limits the harm of a false
-    report.
+    To limit the harm of a false report, a majority of the listed voters must remain. For example, reports can
+    remove two of five voters. If they would remove three, the result is empty.
     """
     departed = {peer for report in reports for peer in _lacking_in(report, own)} | own.departed
     return departed if len(own.voters - departed) >= majority(len(own.voters)) else set()
 
 
 def _lacking_in(report: Report, own: OwnKnowledge) -> Set[str]:
-    """Return this sidecar's voters that have left according to a report with a newer configuration.
+    """Return the voters in ``own`` that have left the cluster according to one other sidecar's report.
 
-    The node with the longer log has the newer configuration. If the logs can't be compared, the node that
-    lost its leader later has the newer one.
+    The report counts only if its node has a newer Raft configuration than this node. There are two ways to
+    find that out:
 
-    A server that restarts without a leader can't check any token, so its sidecar often lacks the log and the
-    configuration. That sidecar still has its stored roster, which lists the voters that have left and are not
-    replaced yet.
+    - If both log indexes and the reporter's configuration are known, the node with the higher index has the
+      newer configuration. The result is the voters that the reported configuration lacks.
+    - Otherwise, the node that lost its leader later has the newer configuration. The result comes from the
+      report's roster, which lists the voters that have left and are not replaced yet.
+
+    The second way is for a server that restarts without a leader. Such a server can't check any token, so its
+    sidecar often can't read the log index or the configuration. The sidecar still has its stored roster.
     """
     if own.log_index is not None and report.log and report.configuration and report.configuration.servers:
         is_newer = report.log.index > own.log_index

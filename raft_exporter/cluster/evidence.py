@@ -240,8 +240,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     absent_from_gossip: tuple[str, ...] = ()
     """The ids of the Raft members that are missing from this server's gossip.
 
-    A token without the permission can hide members too. So a missing member can explain a fault that other
-    evidence shows, but does not prove one.
+    A member is also missing here if the sidecar's token lacks the permission to see it. So this field does
+    not prove a fault. It can only explain a fault that other evidence shows.
     """
     rejects_token: bool = False
     """The server rejects the sidecar's token.
@@ -306,10 +306,10 @@ class LeaderHeard(Struct, frozen=True, tag=True):
 
 
 class MainLoopWorked(Struct, frozen=True, tag=True):
-    """Proof that the node's main loop has worked: a telemetry counter grew that only the main loop moves.
+    """Proof that the node's Raft main loop has run: a counter that only this loop increases has grown.
 
-    Once such proof has arrived, telemetry that continues without it (:class:`TelemetryHeard`) shows that the
-    main loop hangs. That holds only while the node leads, or has contact with its leader.
+    These records also reveal a hung main loop: they stop, while other telemetry (:class:`TelemetryHeard`)
+    still arrives. That conclusion is valid only while the node leads, or has contact with its leader.
 
     - ``within``: the exact time is unknown. The counter grew between ``age`` and ``age + within`` seconds
       ago.
@@ -327,10 +327,11 @@ class MainLoopWorked(Struct, frozen=True, tag=True):
 class TelemetryHeard(Struct, frozen=True, tag=True):
     """Proof that the node's telemetry still arrives.
 
-    The telemetry reports heartbeats too. So if it has reported none up to this moment, there were none.
+    Heartbeats are reported through the same telemetry. So if this record arrives, but no heartbeat does, the
+    heartbeats have really stopped.
 
-    The observer's proof of the main loop travels in the field ``main_loop``. That proof is not a record of
-    its own, because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
+    The Go observer uses the field ``main_loop`` to report that the main loop has run. It sends no separate
+    :class:`MainLoopWorked`, because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
     """
 
     age: float = 0.0
@@ -340,9 +341,11 @@ class TelemetryHeard(Struct, frozen=True, tag=True):
 class MemberLog(Struct, frozen=True, tag=True):
     """The last log index of ``peer``, as the leader's autopilot knows it.
 
-    ``age`` is how old the index is. If the member has stopped reporting to the leader, the autopilot keeps
-    repeating its last index, or 0 if it never had one. ``repeated_for`` is then the number of seconds since
-    the leader learned that index.
+    ``age`` is how old the index is, in seconds.
+
+    If the member stops reporting to the leader, the autopilot keeps showing the last index that it received,
+    or 0 if it received none. ``repeated_for`` is then the number of seconds since the leader received that
+    stale index. Otherwise, it is 0.
     """
 
     peer: str
@@ -386,9 +389,10 @@ class Timer(StrEnum):
 
 
 class Timed(Struct, frozen=True, tag=True):
-    """``count`` new samples of a timer.
+    """``count`` new samples of one of hashicorp/raft's timers, and their sum ``total``.
 
-    ``total`` is their sum, in seconds or, for a thread, shares of time.
+    For most timers, a sample is a duration in seconds. For ``MAIN_THREAD`` and ``FSM_THREAD``, it is the
+    share of time for which that thread was busy.
     """
 
     timer: Timer
@@ -506,10 +510,12 @@ class ReportedOverride(Struct, frozen=True):
 
 
 class UnverifiedProblem(Struct, frozen=True):
-    """A problem of which no sidecar can tell whether it has ended, as it appears in a report.
+    """A problem that was detected earlier, and that may or may not have ended: no sidecar can check it.
+
+    Sidecars list these problems in their reports, so that a sidecar that restarts learns of them.
 
     ``check`` and ``peer`` identify the problem, and ``members`` are the members that it is about.
-    ``sidecars`` are those that had found it, and ``leader`` is the member that led at that time.
+    ``sidecars`` are the sidecars that had detected it, and ``leader`` is the member that led at that time.
     """
 
     check: str
@@ -570,9 +576,9 @@ class WriteProbeState(Struct, frozen=True):
     worked: float | None = None
     """The seconds since a probe last worked. None if none has."""
     is_only_slow: bool = False
-    """No write probe has really failed.
+    """Whether ``result`` is ``FAILED`` only because the pending probe is slow.
 
-    The pending one has only waited for seconds, and may still succeed.
+    That probe has waited for a few seconds, and may still succeed.
     """
 
     @property
@@ -600,16 +606,19 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The id of the leader according to the reporter. Empty if it knows none."""
     voters: tuple[ReportedVoter, ...] = ()
     confirming: tuple[tuple[str, str], ...] = ()
-    """The problems that the reporting sidecar finds, but that do not fire yet, as check and member."""
+    """The problems that the reporting sidecar has detected, but that do not fire yet.
+
+    Each is a pair of the check's name and the member's id.
+    """
     abstains: tuple[str, ...] = ()
     """The checks on which the reporting sidecar does not vote, because it lacks the evidence."""
     disabled: tuple[str, ...] = ()
     overrides: tuple[ReportedOverride, ...] = ()
     reserved: str | None = ""
-    """The member for which the reporter has reserved the next restart.
+    """The id of the member for which the reporting sidecar has reserved the next restart. Empty if none.
 
-    It is empty if the reporter has reserved no restart. None means that the reporter accepts the restart of
-    any member.
+    None stands for a sidecar before version 0.3.0, which makes no reservations. Such a sidecar counts as
+    agreeing to the restart of any member, so that it does not block an upgrade.
     """
     signs: tuple[tuple[str, str], ...] = ()
     """Pairs of a member's id and a :class:`Sign` that the reporter observes about that member."""
@@ -618,12 +627,18 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     applies_nothing: bool = False
     """The state machine of the reporter's node hangs."""
     cant_tell: tuple[str, ...] = ()
-    """The checks for which the reporter lacks the evidence to tell whether their problems have ended."""
+    """The checks that the reporting sidecar can't evaluate at present, because it lacks evidence.
+
+    If that sidecar reports no problem for such a check, that does not show that the problem has ended.
+    """
     cant_tell_members: tuple[str, ...] = ()
     """The members about which the reporter has too little evidence to vote."""
     unverified: tuple[UnverifiedProblem, ...] = ()
     resolved: tuple[tuple[str, str], ...] = ()
-    """The check and the member of each problem that the reporter has seen resolve in the last two minutes."""
+    """The problems that the reporting sidecar has seen end in the last two minutes.
+
+    Each is a pair of the check's name and the member's id.
+    """
     restarted: tuple[tuple[str, float], ...] = ()
     """The maintenances in which the reporting sidecar has seen the member restart.
 
@@ -633,14 +648,18 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The seconds since the reporter started."""
     absences: tuple[ReportedAbsence, ...] = ()
     waiting: tuple[tuple[str, str, float], ...] = ()
-    """The problems whose alerts wait, because a stopped member still has time to restart.
+    """The problems whose alerts are delayed, because a stopped member still has time to restart.
 
-    Each entry has the check, the member and the seconds left.
+    Each entry has the check's name, the member's id, and the seconds of delay that are left.
     """
     at_risk: tuple[str, ...] = ()
     """The members for which ``quorum_at_risk`` fires."""
     inhibiting: tuple[tuple[str, str], ...] = ()
-    """The check and the member of each alert that the reporter raises, and that can inhibit other alerts."""
+    """The reporting sidecar's firing alerts that can inhibit other alerts.
+
+    Each is a pair of the check's name and the member's id. A sidecar that has just started learns from them
+    which of its own alerts are inhibited.
+    """
     outage_age: float | None = None
     """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
     restart_time: float | None = None
@@ -651,13 +670,18 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     0: not set. None: its version does not report the setting.
     """
     departed: tuple[str, ...] = ()
-    """The ids in the label ``missing`` of the reporter's alert RaftQuorumAtRisk.
+    """The ids in the label ``missing`` of the reporting sidecar's alert RaftQuorumAtRisk.
 
-    The field is set only if one of these members is no longer a voter. The ids stay listed even if new voters
-    replace some of these members. A new sidecar uses the ids to export the alert with the same label.
+    The field is filled only if at least one of these members is no longer a voter. Suppose that n2 fails, and
+    the cluster removes it. A sidecar that starts afterwards may not know n2, but must export the alert with
+    the same label. It takes the ids from this field. They stay listed even if new voters replace some of
+    these members.
     """
     write_probe: WriteProbeState | None = None
-    """The state of the reporter's write probe. None if the probe is off, or if its version has none."""
+    """The state of the reporting sidecar's write probe.
+
+    None if the probe is off, or if that sidecar is too old to have a write probe.
+    """
 
 
 class Report(Struct, frozen=True, tag=True):
@@ -718,10 +742,10 @@ class Report(Struct, frozen=True, tag=True):
 
 
 class OtherReport(Struct, frozen=True, tag=True):
-    """A report that was fetched from the address of ``peer``'s sidecar, but can be from a different node.
+    """The answer of a sidecar that runs at the address of ``peer``, but may belong to a different node.
 
-    ``identity.py`` uses it to find out who runs at that member's address. If the sidecar there does not know
-    its node's id, the report has only the node's address and cluster id.
+    ``identity.py`` uses it to find out which node really runs at that address. If the answering sidecar does
+    not know its node's id, ``report`` has only the node's address and cluster id.
     """
 
     peer: str

@@ -156,7 +156,10 @@ class Alertmanagers:
         return None
 
     def misfits(self, rules: LoadedRules) -> list[str]:
-        """Return the warnings about how the Alertmanagers' configurations fit the rules, each one once."""
+        """Return a warning for each Alertmanager setting that can lose, delay or multiply notifications.
+
+        If several Alertmanagers cause the same warning, it is returned once.
+        """
         found = (
             text for peer, alert in self._copies() for text in misfits(peer.routing, rules, alert.labels)
         )
@@ -217,10 +220,11 @@ class Alertmanagers:
         return sorted(names - {TEST_ALERT.alert})
 
     def _why_uncertain(self) -> str | None:
-        """Return a reason if the counted request may belong to another alert, or None.
+        """Return why the request counters do not prove that the test alert was sent, or None if they do.
 
-        The request can belong to another alert if time intervals can mute the test alert's route, and other
-        alerts use its integration.
+        Alertmanager counts the requests of all alerts together. Suppose that a route to the test alert's
+        receiver has time intervals, and another alert uses the same integration. The time intervals may then
+        have muted the test alert, and the counted request may be the other alert's.
         """
         timed = sorted(
             name for peer in self._peers for name in peer.timed_receivers & self._receivers().keys()

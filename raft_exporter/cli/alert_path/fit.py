@@ -1,4 +1,4 @@
-"""Compares the configuration of an Alertmanager with what the loaded alert rules need."""
+"""Finds the Alertmanager settings that can lose, delay or multiply the notifications of raft-exporter."""
 
 from __future__ import annotations
 
@@ -96,9 +96,10 @@ def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: se
 
 
 def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Yield a warning if Alertmanager does not inhibit all the alerts that the example configuration does.
+    """Yield a warning if the user's Alertmanager lacks an inhibition that the shipped configuration has.
 
-    Only the effects are compared, so the inhibit rules can have any form.
+    The function applies both configurations to ``alerts``, and compares which alert inhibits which. So the
+    user's inhibit rules can be written in any form.
     """
     example = parse_routing(alertmanager_text())
     lacking = example.inhibitions(alerts) - routing.inhibitions(alerts) if example else set()
@@ -113,10 +114,11 @@ def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Ite
 
 
 def _early_tickets(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Yield a warning for each route that sends tickets after less than 30 s.
+    """Yield a warning for each route that sends tickets (warning alerts) with a ``group_wait`` below 30 s.
 
-    This matters for rules without inhibition: a ticket can fire until the sidecars have confirmed the page of
-    its incident, and must not be sent in that time.
+    This matters for the rules from ``rules --without-inhibition``. At the start of an incident, a ticket can
+    fire briefly, until the sidecars have confirmed the critical alert. With a short ``group_wait``,
+    Alertmanager sends that ticket, and the incident causes two notifications.
     """
     tickets = _tickets(alerts)
     waits = {(route.receiver, route.group_wait) for each in tickets for route in routing.routes_of(each)}

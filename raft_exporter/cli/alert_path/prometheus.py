@@ -24,7 +24,10 @@ _GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
 """Matches the first ``by (...)`` in the test alert's rule. Its labels distinguish the clusters."""
 _LOOPBACK: Final = re.compile(r"\A(https?://)(?:localhost|127\.[0-9.]+|\[::1\])(?=[:/]|\Z)")
 _EARLIER_GROUPING: Final = "cluster:raft_voting_sidecar:count"
-"""The recording rule in which earlier releases have the labels that distinguish the clusters."""
+"""The name of a recording rule in the rule files of earlier releases.
+
+In those files, the ``by (...)`` of this rule lists the labels that distinguish the clusters.
+"""
 
 
 class _Answer(Struct, Generic[_T]):
@@ -65,7 +68,10 @@ class Prometheus(HttpServer):
     """The Prometheus that evaluates the rules."""
 
     def has_earlier_test(self) -> bool:
-        """Return whether anything remains of a test alert, of any cluster."""
+        """Return whether Prometheus still has a test alert, or a sidecar's series that raises one.
+
+        A test in any cluster counts.
+        """
         return bool(self._series(_ALERTS)) or self.has_scraped()
 
     def has_scraped(self) -> bool:

@@ -25,7 +25,7 @@ _INHERITED: Final = ("receiver", "group_by", "group_wait", "group_interval")
 
 
 class UnreadableMatcherError(Exception):
-    """A matcher has a syntax that only Alertmanager knows. The argument is its text."""
+    """This module can't parse a matcher in Alertmanager's configuration. The argument is that matcher."""
 
 
 class Route(Struct):
@@ -98,7 +98,10 @@ class ConfiguredInhibitRule(Struct):
         return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
 
     def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of the inhibiting and the inhibited alert, for each inhibition by this rule."""
+        """Apply this rule to ``alerts``, and return a pair of names for each inhibition.
+
+        Each pair has the name of the inhibiting alert, and then the name of the inhibited alert.
+        """
         as_source = self.source_matchers, self.source_match, self.source_match_re
         sources = [each for each in alerts if _selects(each, *as_source)]
         targets = [each for each in alerts if self.targets(each)]
@@ -137,12 +140,15 @@ class Routing(Struct):
         return [each for each in self.route.ends(alert, _DEFAULTS) if integrations.get(each.receiver)]
 
     def inhibitions(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Return the names of the inhibiting and the inhibited alert, for each inhibition among these."""
+        """Apply all inhibit rules to ``alerts``, and return a pair of names for each inhibition.
+
+        Each pair has the name of the inhibiting alert, and then the name of the inhibited alert.
+        """
         return {pair for rule in self.inhibit_rules for pair in rule.pairs(alerts)}
 
 
 def parse_routing(text: str) -> Routing | None:
-    """Read a configuration as Alertmanager reports it. Return None if the text is something else."""
+    """Parse the YAML configuration that Alertmanager's API returns. None if parsing fails."""
     try:  # BaseLoader creates only texts, lists and dictionaries
         return msgspec.convert(yaml.load(text, yaml.BaseLoader), Routing, strict=False)  # noqa: S506 # nosec B506
     except (yaml.YAMLError, msgspec.ValidationError, RecursionError):

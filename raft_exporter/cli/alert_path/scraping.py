@@ -26,7 +26,10 @@ class Target(NamedTuple):
     node: str
     raised: bool
     is_outside: bool
-    """Whether the node knows that it is not a member of any cluster. The rules then give it no vote."""
+    """Whether the node reports that it is not in its Raft configuration.
+
+    The alert rules ignore the sidecar of such a node when they count how many sidecars report a problem.
+    """
 
 
 class ScrapeFinding(NamedTuple):
@@ -92,12 +95,13 @@ def _of_member(
     ids = {member.id, member.address, member.raft_id} - {""}
     found = [each for each in targets if each.node in ids]
     here = [each for each in found if each.cluster == cluster]
-    # Ignore the targets of other clusters that use the same ids. Such a cluster is recognized by a target
-    # that has the id of the tested node.
+    # Another cluster can use the same node ids, such as n1 to n3. Its targets must not be mistaken for
+    # mislabelled sidecars of this cluster. So ignore each set of cluster labels that has a target with the
+    # tested node's id.
     twins = [each.cluster for each in targets if each.node == view.node.id]
     elsewhere = [each for each in found if each.cluster not in twins]
-    # Several targets can be one sidecar that several jobs scrape. For the tested sidecar, that is certain
-    # only if each of those targets shows the test alert.
+    # Targets with the same instance and different jobs are taken to be one sidecar that is scraped several
+    # times. For the tested sidecar there is a further check: each of its targets must show the test alert.
     is_one = len({each.instance for each in here}) == 1 and len({each.job for each in here}) == len(here)
     is_late = member.id == view.node.id and not all(each.raised for each in here)
     if len(here) > 1 and (not is_one or is_late):

@@ -8,9 +8,10 @@ from typing import Final
 from raft_exporter.cli.alert_path.routing import AlertLabels, ConfiguredInhibitRule, Routing
 
 _OURS: Final = {"alertname", "check", "cluster", "peer"}
-"""The labels whose equal values show that two alerts belong together.
+"""The labels that show that two alerts are related, if both alerts have the same value.
 
-An inhibit rule with one of them in ``equal`` does not let an unrelated alert hide a ticket.
+An inhibit rule with one of these labels in ``equal``, such as ``equal: [cluster]``, is considered harmless
+for a ticket (a warning alert) that has the label.
 """
 
 
@@ -30,10 +31,12 @@ def lost_tickets(routing: Routing, tickets: Sequence[AlertLabels]) -> Iterator[s
 
 
 def _lets_unrelated_alert_hide(rule: ConfiguredInhibitRule, ticket: AlertLabels) -> bool:
-    """Return whether the rule can inhibit a ticket because of an alert about something else.
+    """Return whether the inhibit rule lets an unrelated alert suppress ``ticket``, a warning alert.
 
-    A label in ``equal`` that both alerts lack counts as equal. So ``equal: [instance]`` does not protect a
-    ticket without that label, unless the inhibiting alert must have it, as with ``instance=~".+"``.
+    Alertmanager treats a label in ``equal`` as equal if both alerts lack it. Suppose that the rule has
+    ``equal: [instance]``, and the ticket has no label ``instance``. Any source alert without that label then
+    suppresses the ticket. The ticket is safe if the rule requires the label on its source alerts, as with
+    ``instance=~".+"``.
     """
     is_related = rule.has_raft_source or any(ticket.get(name) for name in _OURS.intersection(rule.equal))
     if is_related or not rule.targets(ticket):

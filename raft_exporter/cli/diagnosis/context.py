@@ -56,7 +56,7 @@ class ClusterContext(NamedTuple):
 
     @property
     def healths(self) -> list[HealthView]:
-        """The health that this sidecar reports, and then the health from ``elsewhere``, if there is one."""
+        """The health from this sidecar, followed by another sidecar's health if ``elsewhere`` is set."""
         return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
 
 
@@ -95,7 +95,11 @@ def _is_outside(view: ClusterView) -> bool:
 
 
 def _ask_others(client: SidecarClient, own_id: str | None) -> OtherSidecar | None:
-    """Return the first other sidecar that can judge the cluster, or else one that suspects an outage."""
+    """Ask the other members' sidecars for the cluster's health, and return the most useful answer.
+
+    That is the first answer in which the health is known. If no sidecar knows the health, it is the first
+    answer that suspects an outage. None if there is no such answer either.
+    """
     others = {peer: each for peer, each in client.sidecars().items() if peer != own_id}
     with ThreadPoolExecutor() as pool:
         answers = [*zip(others, pool.map(health_of, others.values()), strict=True)]

@@ -62,8 +62,8 @@ class Diagnosis:
         # A busy host is not a fault by itself, so the pressure is shown only during a problem.
         self._pressure = host_state.pressure() if self._is_unwell else []
         self.service, host = service, HostChanges(service, self._since)
-        # Check only during a problem whether this host has the server's Raft address. Behind NAT, even a
-        # healthy host does not have it.
+        # ``host.read`` reports if this host lacks the IP address of the server's Raft address. Ask for that
+        # check only during a problem, because behind NAT even a healthy host lacks the address.
         address = self._context.address if self._is_unwell else ""
         with ThreadPoolExecutor() as pool:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)
@@ -96,7 +96,9 @@ class Diagnosis:
         return [*sections.changes_section(sorted(changes, reverse=True), unread)]
 
     def log_excerpt(self, fits: Fits | None) -> list[RenderableType]:
-        """Return the third part of the output: the server log, or else the command that shows it.
+        """Return the last part of the output of ``doctor``: an excerpt of the server log.
+
+        If no log could be read, the result is a command with which the user can show the log.
 
         ``fits`` limits the excerpt to the room on the screen. If it is None, the excerpt is complete.
         """

@@ -46,7 +46,11 @@ class _Interface(Struct):
 
 
 class HostChanges:
-    """Reads the host's changes after the Unix time ``since``. ``unread`` then names what it can't read."""
+    """Finds what has changed on this host after the Unix time ``since``.
+
+    After a call of :meth:`read`, ``unread`` lists the sources that could not be read, such as "the server's
+    files".
+    """
 
     def __init__(self, service: HostService, since: float) -> None:
         self._service, self._since = service, since
@@ -80,11 +84,12 @@ class HostChanges:
             self.unread.append("the server's sockets")
 
     def _files(self, changes: Sequence[Change]) -> Iterator[Change]:
-        """Yield the server's program, configuration and unit files that have changed.
+        """Yield a change for each of the server's program, configuration and unit files that was modified.
 
-        A restart applies all changes since the previous start, however long ago that was. So after a recent
-        restart, the search goes back to that previous start, or by one more day if the previous start is
-        unknown.
+        Normally, only modifications after the time ``since`` count. But an older edit takes effect only when
+        the server restarts: a file that was edited last week can break today's restart. So if the server has
+        restarted after ``since``, the search goes back to its last start before ``since``. If that start is
+        unknown, the search begins one day before ``since``.
         """
         starts = [each.at for each in changes if each.text.startswith(STARTED) or each.is_fault]
         since = self._since

@@ -17,12 +17,15 @@ _PROC: Final = Path("/proc")
 _READ_ONLY: Final = {"ro", "emergency_ro"}
 """The mount options that mean read-only. Since Linux 6.15, ext4 shows ``emergency_ro`` after an error."""
 _BLOCKED_FOR: Final = 1.0
-"""Seconds for which a thread must stay in one wait for the disk to count as blocked.
+"""A thread counts as blocked if a single wait for the disk lasts this many seconds.
 
 The threads of a busy server wait for the disk all the time, but each wait is much shorter.
 """
 _PRESSURE: Final = {"io": ("I/O", 30.0), "memory": ("memory", 10.0), "cpu": ("a CPU", 50.0)}
-"""The name of each resource, and the percentage of time from which waiting for it is unusual."""
+"""For each file in /proc/pressure: the resource's name in the output, and a threshold in percent.
+
+``doctor`` mentions the resource if tasks have waited for it for at least that share of the last minute.
+"""
 
 
 def disk_faults(service: HostService, data_dir: str) -> list[str]:
@@ -48,10 +51,10 @@ def pressure() -> list[str]:
 
 
 def _is_read_only(folder: str, *, is_servers_host: bool) -> bool:
-    """Return whether the mount that holds a folder is read-only.
+    """Return whether ``folder`` is on a read-only file system or mount.
 
-    A sidecar's container can have a read-only mount of a disk that works. So unless this is the server's own
-    host (``is_servers_host``), only the state of the file system itself counts, and not the mount's options.
+    On the server's own host (``is_servers_host``), both count. Elsewhere, only a read-only file system
+    counts, because a sidecar's container can mount a healthy disk read-only on purpose.
 
     The program ``realpath`` resolves the links, because a system call would block on a hung disk.
     """

@@ -23,13 +23,17 @@ The rest of a longer stack dump is skipped.
 _LONGEST_STACKS: Final = 600.0
 """The longest time, in seconds, that the journal is assumed to need for storing the stacks of one crash."""
 _PRECISION: Final = 0.02
-"""The precision, in seconds, to which the start of a crash's stacks is searched.
+"""The search for the start of a stack dump stops when it has narrowed the time to this many seconds.
 
-The journal stores fewer than ``_AROUND`` lines in this time, so the lines that are read include the crash.
+That is precise enough. ``_AROUND`` lines are then read from the time found, and the journal stores fewer
+lines than that in such a short period. So those lines include the first line of the crash.
 """
 _SAMPLE: Final = 20
 _LAST_CHANCE: Final = 1.0
-"""The least timeout, in seconds, for each read around a crash, even if the search has used up the time."""
+"""The minimum timeout, in seconds, for each query that reads the lines around a crash.
+
+All queries share one timeout, and the search for the crash may already have used it up.
+"""
 
 
 def journal_log(selection: Sequence[str], since: float) -> ServerLog:
@@ -58,7 +62,10 @@ class _Journal:
         self.timed_out = False
 
     def end(self) -> tuple[list[Line], bool]:
-        """Return the last lines, oldest first, and whether they begin in the middle of long stacks."""
+        """Return the last lines of the log, oldest first, and whether they begin inside a stack dump.
+
+        If they do, the crash that caused the dump lies before the returned lines.
+        """
         lines: list[Line] = []
         stacks: Counter[str] = Counter()
         for line in islice(self._lines("--reverse"), MAX_LINES):

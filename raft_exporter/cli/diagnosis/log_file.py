@@ -47,7 +47,11 @@ def file_log(file: BinaryIO, name: str) -> ServerLog:
 
 
 def _of_server(lines: Sequence[Line]) -> list[Line]:
-    """Leave out the lines of systemd. If a known server is among several programs, keep only its lines."""
+    """Return the server's own lines from a log that can also have lines of other programs, as syslog does.
+
+    If some lines come from a known server program, such as vault, drop the lines of all other programs.
+    Otherwise, drop only the lines of systemd (process 1).
+    """
     servers = {command.split()[0] for command in server_commands()} & {line.program for line in lines}
     if servers:
         return [line for line in lines if line.program in servers or not line.program]
@@ -92,7 +96,10 @@ class _Reader:
         return b""
 
     def _skip_older_part(self) -> None:
-        """Seek to the last ``_MAX_BYTES`` of the file, or further back if they begin in a stack dump."""
+        """Seek to about ``_MAX_BYTES`` before the end of the file, so that only the newer part is read.
+
+        If that position is inside a Go stack dump, go further back, to include the crash that began the dump.
+        """
         end = self._file.seek(0, os.SEEK_END)
         for position in range(end - _MAX_BYTES, end - _MAX_STACKS, -_MAX_BYTES):
             self._file.seek(max(position, 0))

@@ -52,7 +52,11 @@ class Line(NamedTuple):
 
 
 def unwrapped(text: str) -> Line:
-    """Return a line of a file or a pipe, without what another program has added to it."""
+    """Parse one line of a log file or a pipe, and return the part that the server itself wrote.
+
+    This removes the prefix, or the JSON wrapper, that a program such as journalctl, kubectl or Docker has
+    added.
+    """
     if container := _CONTAINER.match(text):
         text = text[container.end() :]
     for pattern in _PREFIXES:
@@ -88,7 +92,10 @@ def parsed(text: str, at: float = 0.0, pid: str = "") -> Line:
 
 
 def journal_text(message: Any) -> str:
-    """Return a message of the journal as a string. With control characters, the journal gives it as bytes."""
+    """Return the field ``MESSAGE`` of a journal entry as a string.
+
+    If the message contains control characters, journalctl prints it as a list of byte values.
+    """
     if isinstance(message, list):
         with suppress(TypeError, ValueError):  # the list has several messages, and not bytes
             return bytes(message).decode(errors="replace")
@@ -101,7 +108,7 @@ def shortened(text: str) -> str:
 
 
 def _json(text: str) -> dict[str, Any]:
-    """Return the fields of a JSON object. There are none if the text is something else."""
+    """Parse ``text`` as a JSON object. Return an empty dictionary if it is not one."""
     if text.startswith("{"):
         with suppress(msgspec.DecodeError, RecursionError):
             return dict(msgspec.json.decode(text))

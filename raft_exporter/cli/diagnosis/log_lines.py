@@ -40,16 +40,21 @@ _OF_SIDECAR: Final = re.compile(
 
 
 class Crash(NamedTuple):
-    """A crash, with the first function of the server in its stack, and the last different lines before it."""
+    """A crash of the server, as its log shows it.
+
+    ``line`` is the first line of the crash, such as "panic: ...". ``function`` is the first function in the
+    stack trace that is not part of Go itself. ``before`` has the last log lines before the crash, without
+    repetitions.
+    """
 
     line: Line
     function: str
     before: Sequence[Line]
     is_exact: bool
-    """Whether the crash line has its own time.
+    """Whether ``line.at`` is the real time of the crash.
 
-    Go prints no time with a crash. So unless the log adds a time, ``line`` has the time of the line before
-    it.
+    Go prints a crash without a timestamp. The time is exact if another program, such as journald, has added
+    one. Otherwise, ``line.at`` is copied from the last earlier line that has a timestamp.
     """
     until: float
     """The latest Unix time at which the crash can have happened. Infinite if the log does not show that."""
@@ -58,8 +63,9 @@ class Crash(NamedTuple):
 class Excerpt(NamedTuple):
     """The lines of a server log that are worth showing.
 
-    ``last`` are the last different lines, and ``before_restart`` the last lines of the previous process. Both
-    have only lines after the last crash.
+    ``last`` has the last lines of the log, without repetitions. If the server has restarted,
+    ``before_restart`` has the last lines of its previous process. If the log has a crash, both fields have
+    only lines from after the last crash.
     """
 
     crashes: Sequence[Crash] = ()
@@ -69,7 +75,10 @@ class Excerpt(NamedTuple):
     frequent: Sequence[tuple[Line, int]] = ()
     """The recent errors and warnings that no other field of the excerpt has, each with its count."""
     of_sidecar: Sequence[tuple[Line, int]] = ()
-    """The last recent line that a sidecar's request has probably caused, with the count of all such lines."""
+    """One example of the recent lines that a sidecar's own requests have probably caused, and their number.
+
+    The example is the newest such line. The sequence is empty if there is none.
+    """
     written_at: float = 0.0
 
     @property
@@ -87,9 +96,10 @@ class ServerLog(NamedTuple):
 
 
 def excerpt_of(log: Sequence[Line], since: float = 0.0) -> Excerpt:
-    """Return the lines worth showing from a log whose oldest line is first.
+    """Select the lines that are worth showing from ``log``, which is sorted oldest first.
 
-    The lines of a previous process are included only if they are from after the Unix time ``since``.
+    If the server has restarted, the excerpt also has the last lines from before that restart. Of those, it
+    has only the ones that were written after the Unix time ``since``.
     """
     lines: list[Line] = []
     of_sidecar: list[Line] = []

@@ -62,11 +62,14 @@ class _LogText:
 def log_section(
     log: ServerLog, *, has_problem: bool, since: float, began: float, fits: Fits | None
 ) -> list[RenderableType]:
-    """Return the section with the excerpt of a log, which must have lines.
+    """Return the section of ``doctor`` that shows the server log. The log's excerpt must not be empty.
 
-    ``fits`` limits the section to the room on the screen. If it is None, the section is complete. The lines
-    before a crash get priority only if the crash was after the Unix time ``since``. ``began`` is the Unix
-    time at which the present problems began, or 0 if there are none.
+    - ``fits`` tests whether the section fits on the screen. The least important lines are left out until it
+      does. If ``fits`` is None, all lines are shown.
+    - ``since`` is the Unix time from which a crash counts as recent. The lines before an older crash are
+      among the least important.
+    - ``began`` is the Unix time at which the present problems began, or 0 if there are none. The section has
+      a note if the log ends more than a minute before that time.
     """
     head, entries = [*_head(log, has_problem=has_problem)], [*_entries(log.excerpt, since)]
     is_dated = all(crash.until < inf for crash in log.excerpt.crashes)
@@ -78,8 +81,8 @@ def log_section(
     # suggest a fault.
     if not has_problem:
         entries = [each._replace(rank=_OTHER) for each in entries if each.title == _LAST] or entries
-    # The log ends before the problem began, so its errors would wrongly look like the cause. Show only a
-    # crash and the final lines.
+    # If the log ends before the problem began, its errors would wrongly look like the cause. So show only the
+    # last crash, if there is one, and the final lines.
     elif is_old:
         entries = [each for each in entries if each.rank <= _FINAL] or entries
     ranked = sorted(range(len(entries)), key=lambda number: (entries[number].rank, -number))
@@ -114,8 +117,8 @@ def _entries(excerpt: Excerpt, since: float) -> Iterator[_Entry]:
     yield from _ranked("Before the last start:", excerpt.before_restart)
     yield from _ranked(_LAST, excerpt.last)
     for line, count in excerpt.frequent:
-        # Other frequent errors and warnings rank one level lower than usual, because an error among the last
-        # lines matters more.
+        # Rank these lines one level lower than usual: an error as a warning, and a warning as an ordinary
+        # line. If room is short, an error among the log's last lines is then shown first.
         rank = _RANK_OF_LEVEL[level(line) - 1]
         yield _Entry("Other recent errors and warnings:", f"{count}x {line.text}", rank)
     for line, count in excerpt.of_sidecar:

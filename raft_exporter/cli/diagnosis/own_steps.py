@@ -38,10 +38,13 @@ def without_self_references(health: HealthView, own: Set[str], others: Set[str])
 
 
 def reworded(text: str, *, own: Set[str], others: Set[str], about: str = "") -> str:
-    """Return advice in which "run raft-exporter doctor" on this host becomes "read the output below".
+    """Reword the advice ``text``, so that it does not tell the user to run ``doctor`` on this host again.
 
-    ``own`` has the names of this host, and ``others`` the names of the other members. If the advice only says
-    "there", it means the members that it has named before, or else those that the summary ``about`` names.
+    For example, on n1, "Run raft-exporter doctor on n1" becomes "Read the output below". ``own`` has the
+    names of this host, and ``others`` the names of the other members.
+
+    Some advice says "run raft-exporter doctor there". The word "there" is taken to mean the members named
+    earlier in ``text``. If there are none, it means the members named in ``about``, the problem's summary.
     """
     names = "|".join(map(re.escape, sorted({*own, *others}, key=len, reverse=True)))
     name = re.compile(rf"(?<![\w.-])({names})(?![\w-]|\.\w)(?: \([^()]*\))?")

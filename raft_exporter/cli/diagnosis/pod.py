@@ -56,10 +56,10 @@ def new_pod(pod: str, namespace: str, now: float, file: Path = _WRITTEN_FOR_THE_
 def describe_commands(
     members: Iterable[MemberView], namespace: str, steps: Sequence[str]
 ) -> Iterator[RenderableType]:
-    """Yield how to see what has happened to other members, whose pods may not be running.
+    """Yield, for each member, the kubectl command that shows what has happened to its pod.
 
-    A command is left out if the output has already shown it, at the end of one of the advice texts in
-    ``steps``.
+    ``steps`` are the advice texts that ``doctor`` has already printed. If one of them ends with a member's
+    command, that command is not repeated.
     """
     for member in members:
         pod = pod_name("", member.address) or member.name

@@ -40,7 +40,8 @@ def restarts(service: HostService) -> list[Change]:
 
 
 def _changes(of_systemd: Sequence[JournalEntry]) -> Iterator[Change]:
-    # An exit code during a stop is not a fault, because Consul and Nomad exit with 1 after an orderly stop.
+    # Track whether systemd is stopping the unit. A non-zero exit code in that time is not a fault, because
+    # Consul and Nomad exit with 1 after an orderly stop.
     is_stopping = False
     for entry in of_systemd:
         if entry.message_id in {_UNIT_STARTING, _UNIT_STARTED, _UNIT_STOPPING}:

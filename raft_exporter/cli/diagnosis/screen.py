@@ -14,9 +14,15 @@ from raft_exporter.cli.terminal import Terminal
 Section: TypeAlias = Sequence[RenderableType]
 
 _ROWS: Final = {True: 39, False: 15}
-"""The rows that the output may use with a problem (True), and without one. The prompt needs one more."""
+"""The terminal rows that the output of ``doctor`` may fill. The key is whether there is a problem.
+
+The shell's prompt takes one further row.
+"""
 _FEWEST_FOR_LOG: Final = {True: 8, False: 6}
-"""The rows that the log gets even if the other sections fill the screen, with and without a problem."""
+"""The minimum number of rows for the log section, even if the other sections fill the screen.
+
+The key is whether there is a problem.
+"""
 
 
 def show_sections(*sections: Section) -> None:

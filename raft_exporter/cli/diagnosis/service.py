@@ -52,8 +52,8 @@ class HostService(NamedTuple):
     def process_folders(self) -> list[Path]:
         """The folders of the server's processes in /proc.
 
-        If no process was found, they come from the units: a killed server that is blocked on its disk is
-        known only to its unit.
+        If the search for the server's process found nothing, the folders are those of the units' ``MainPID``.
+        A server that was killed, but is still blocked on its disk, can be found only in that way.
         """
         pids = [unit.get("MainPID", "0") for unit in self.units]
         return [self.process.folder] if self.process else [_PROC / pid for pid in pids if pid != "0"]

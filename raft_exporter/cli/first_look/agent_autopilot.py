@@ -91,9 +91,11 @@ async def read_autopilot(api: Api, region: str) -> AutopilotState:
 async def configured_members(api: Api, region: str) -> list[ListedServer]:
     """Return the members in one server's own Raft configuration. Empty if the server does not report them.
 
-    A server without a leader may be unable to check a token. So a second request asks only for the addresses,
-    which needs no permission. No member is marked as the leader, because a server still names a leader that
-    has died.
+    The request for the configuration needs a token, and a server without a leader may be unable to check that
+    token. So the function also requests the plain list of addresses, which needs no permission, as a
+    fallback.
+
+    No member is marked as the leader, because the server keeps naming a leader after that leader has died.
     """
     named, addresses = await asyncio.gather(_with_names(api, region), _only_addresses(api, region))
     return named or addresses

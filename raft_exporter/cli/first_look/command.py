@@ -88,7 +88,8 @@ def _next_step(members: Sequence[ListedServer]) -> list[str]:
 
 def _url(text: str) -> str:
     consul = SERVER_SYSTEMS["consul"].variables[0]
-    # Consul's address variable may lack the scheme, so use the complete URL that is made from it.
+    # The user may have passed the value of CONSUL_HTTP_ADDR, which can lack a scheme, as in 127.0.0.1:8500.
+    # In that case, use the full URL that Consul's variables describe.
     if text == os.environ.get(consul.address):
         text = consul.url or text
     if text.startswith(("http://", "https://")):

@@ -87,8 +87,8 @@ async def look_at(url: str, flags: TlsConfig) -> Look:
         if autopilot.fault and system.name in _AGENTS:
             members = await agent_autopilot.configured_members(with_token.patient(_MEMBERS_TIMEOUT), region)
             autopilot = autopilot._replace(members=members)
-    # Refuse a storage other than Raft only if no members were found. Such a server still has members if it
-    # uses Raft as its ``ha_storage``.
+    # A server with a different storage can still use Raft as its ``ha_storage``, and then has members. So
+    # report the wrong storage only if no members were found.
     if storage != "raft" and not autopilot.members:
         raise ClientError(
             f"{url}: this {system.title} uses the storage {storage!r}, not Raft. Try raft-exporter demo"
@@ -97,10 +97,16 @@ async def look_at(url: str, flags: TlsConfig) -> Look:
 
 
 def _likely_system(url: str) -> ServerSystem:
-    """Guess the system at a URL before any request, to choose which variables give the TLS settings.
+    """Guess which system runs at ``url``, before any request is sent.
 
-    The best fit is the system whose address variable has this URL, then the one with this port, and then one
-    whose variables name a CA. The default is Vault.
+    The guess decides which environment variables supply the TLS settings, such as VAULT_CACERT or
+    CONSUL_CACERT. These clues count, the strongest first:
+
+    - The system's address variable, such as VAULT_ADDR, is set to ``url``.
+    - The port of ``url`` is one of the system's usual API ports.
+    - The system's variables name a CA.
+
+    Without any clue, the guess is Vault.
     """
 
     def fit(system: ServerSystem) -> tuple[bool, ...]:

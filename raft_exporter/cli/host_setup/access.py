@@ -1,4 +1,7 @@
-"""Checks the cluster, token and client certificate for a new sidecar, and whether to create a token."""
+"""Checks that a sidecar will be able to read its server, and decides whether ``setup`` must create a token.
+
+The checks cover the cluster's identity, the sidecar's token and its client certificate.
+"""
 
 from __future__ import annotations
 

@@ -93,16 +93,17 @@ def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[Se
 
 
 def delete_old_versions(plan: SidecarPlan) -> None:
-    """Finish a replacement, after the sidecar has worked with the new files."""
+    """Delete the backups of the replaced files. Call this once the sidecar works with the new files."""
     for name in plan.files.replaced:
         delete_file(old_version(plan.files.paths[name]))
     delete_file(old_version(plan.unit.config))
 
 
 def _edit_config(plan: SidecarPlan, group: int) -> None:
-    """Add the key for the write probe to an existing configuration, and keep a copy of the old version.
+    """Turn on the write probe in an existing configuration file, and keep a backup of the old file.
 
-    If this run fails, that copy shows the next run that the sidecar may still need its restart.
+    The backup is deleted only after the sidecar works with the new file. So if this run of ``setup`` fails,
+    the next run finds the backup, and knows that the sidecar may still need a restart.
     """
     path = plan.unit.config
     write_file(old_version(path), read_text(path), group)
@@ -171,8 +172,9 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
 def _probe_rule(plan: SidecarPlan, administrator: Administrator) -> SetupChange:
     def add() -> None:
         administrator.add_probe_rule()
-        # Wait until the server accepts the write probe, which shows that it knows the new rule. After a
-        # refused probe, a sidecar would wait for minutes before the next one.
+        # The local server may not know the new rule yet, so wait until it accepts a write probe. If the
+        # sidecar started earlier, the server would refuse its first probe, and the sidecar would wait for
+        # minutes before the next one.
         deadline = time.monotonic() + _REPLICATED_WITHIN
         while not plan.administrator and is_probe_refused(plan) and time.monotonic() < deadline:
             time.sleep(0.5)

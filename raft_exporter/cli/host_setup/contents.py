@@ -39,7 +39,7 @@ class SidecarFiles:
     """The contents that the user has supplied: in the options, the join file or the shell's variables."""
     existing: Mapping[str, Content]
     old: Mapping[str, Content]
-    """The previous contents that an earlier, unfinished run of ``setup`` has kept beside the files."""
+    """The backups that an unfinished run of ``setup`` has left, with the contents that it replaced."""
     wanted: dict[str, Content]
     """The contents that the files will have after this run."""
 
@@ -72,7 +72,7 @@ class SidecarFiles:
 
 
 def kind_of(name: str) -> str:
-    """Return the value of ``--replace`` for a file."""
+    """Return the value of ``--replace`` that selects the file ``name``: "token", "tls" or "secrets"."""
     return next(kind for kind, names in KINDS.items() if name in names)
 
 

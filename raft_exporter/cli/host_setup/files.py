@@ -33,7 +33,10 @@ _BLOCK: Final = re.compile(r"-----BEGIN ([A-Z ]+)-----\n[^-]+\n-----END \1-----"
 
 @dataclass(frozen=True)
 class Content:
-    """The text of a file, and its ``origin``: the words by which messages say where the text came from."""
+    """The text of a file, and where that text came from.
+
+    ``origin`` names the source in errors and warnings. Examples are a path, and "the join file".
+    """
 
     text: str = field(repr=False)
     origin: str
@@ -70,9 +73,10 @@ def read_secret(path: Path) -> Content:
 
 
 def read_pem(name: str, path: Path) -> Content:
-    """Read only the private key (if ``name`` is ``KEY``), or else only the certificates, from a PEM file.
+    """Read either the private key or the certificates from a PEM file, and drop the rest of the file.
 
-    So a CA's key that is in the same file as its certificate is never copied.
+    If ``name`` is ``KEY``, the result is the private key. For any other name, it is the certificates. So if a
+    CA file also contains the CA's private key, ``setup`` does not copy that key.
     """
     kind = "PRIVATE KEY" if name == KEY else "CERTIFICATE"
     text = "\n".join(map(str.strip, read_text(path).splitlines()))
@@ -148,7 +152,10 @@ def allow_group(path: Path, group: int) -> None:
 
 @contextmanager
 def _replacing(path: Path, group: int | None) -> Iterator[Path]:
-    """Yield the path for a file that takes the place of ``path`` in one step."""
+    """Yield a temporary path at which the caller creates a file, and then rename that file to ``path``.
+
+    The rename is atomic, so a reader sees either the old file or the complete new one.
+    """
     with _changing(path):
         if group is not None and not path.parent.exists():
             path.parent.mkdir()

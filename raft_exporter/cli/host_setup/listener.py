@@ -27,7 +27,10 @@ from raft_exporter.web.client import cause_of
 
 _LOCAL_NAMES: Final = {"localhost", "127.0.0.1", "::1"}
 _OF_A_SERVER: Final = re.compile(r"server\.[^.]+\..+")
-"""Matches the name that makes Consul and Nomad accept a certificate as a server's on their Raft port."""
+"""Matches a name in a server's certificate, such as ``server.dc1.consul``.
+
+On their Raft port, Consul and Nomad treat a client as a server if its certificate has such a name.
+"""
 _NO_TLS: Final = {"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG"}
 """The reasons with which OpenSSL fails if a listener answers in plain HTTP."""
 
@@ -70,7 +73,11 @@ def join_address(host: str, port: int) -> str:
 
 
 def refuse_certificate_of_server(client: Content, server_names: Collection[str]) -> None:
-    """Raise SetupError if a client certificate has the name of a server."""
+    """Raise SetupError if the certificate meant for the sidecar is in fact a server's certificate.
+
+    Its key would let the sidecar act as a server. A certificate counts as a server's if it has one of the
+    ``server_names``, or a name such as ``server.dc1.consul``.
+    """
     names = [name for name in names_in(_first_certificate(client)) if name not in _LOCAL_NAMES]
     if name := next((name for name in names if name in server_names or _OF_A_SERVER.fullmatch(name)), None):
         raise _is_of_server(client, name)
@@ -175,9 +182,10 @@ def _needs_certificate(url: str, client: Content | None) -> SetupError:
 
 
 def _server_name(names: list[str], url: str) -> str | None:
-    """Return the name to verify in a certificate that has these ``names``.
+    """Return the TLS server name that the sidecar should expect, chosen from a certificate's ``names``.
 
-    None if the certificate has the host of the URL, so that no other name is needed.
+    Return None if the host of ``url`` is one of the ``names``. The default check of the host name then
+    passes.
     """
     if urlsplit(url).hostname in names:
         return None

@@ -52,8 +52,9 @@ def run_doctor(plan: SidecarPlan) -> bool:
             "secrets on the others."
         )
         return False
-    # For a member without a sidecar, warn only if its Raft port refuses connections or does not answer. With
-    # TLS, the check of an open port fails until the member's own sidecar confirms the server.
+    # Some members have no sidecar yet (``absent``). Warn about such a member only if its Raft port refuses
+    # connections or does not answer. Other failures are expected: with TLS, the check of a working port fails
+    # until the member's own sidecar confirms which server listens there.
     others = [each for each in failed if _member_of(each) not in absent or each.text in {REFUSES, NO_ANSWER}]
     warn(*(f"{each.name}: {each.text}: {each.hint}" for each in others))
     warn(
@@ -109,7 +110,10 @@ def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collecti
 
 
 def write_probe_elsewhere(plans: Sequence[SidecarPlan], system: str | None) -> Iterator[str]:
-    """Yield the lines about the write probe on the other hosts. ``system`` is the value of ``--system``."""
+    """Yield the instructions for turning on the write probe on the other hosts.
+
+    ``system`` is the value of ``--system``, which the printed command repeats.
+    """
     yield f"If {_other_servers(plans)} lack the write probe, run this there, without a token:"
     yield f"  raft-exporter setup --write-probe{f' --system {system}' if system else ''}"
 

@@ -33,7 +33,9 @@ def refuse_second_secret(plan: SidecarPlan) -> None:
 def _has_sidecar(plan: SidecarPlan, host: str) -> bool:
     """Return whether a sidecar of this cluster answers on ``host``.
 
-    The first two usual ports are tried too: the port can differ if one of the hosts runs a second system.
+    The function tries the planned port, and also the first two of ``USUAL_PORTS``. If a host runs two
+    systems, such as Consul and Nomad, one of its sidecars has the second port. So the hosts can differ in
+    their ports.
     """
     for port in dict.fromkeys((plan.port, *USUAL_PORTS[:2])):
         with suppress(ClientError):

@@ -1,4 +1,7 @@
-"""Decides what the sidecar of a local server needs. It changes nothing on the host or in the cluster."""
+"""Plans the sidecar of each local server: its unit, port, configuration, secrets and TLS files.
+
+Planning changes nothing on the host or in the cluster.
+"""
 
 from __future__ import annotations
 
@@ -77,7 +80,12 @@ def existing_configs(servers: Sequence[LocalServer]) -> dict[Unit, Config]:
 
 
 def unit_for(server: LocalServer, running: int, configs: Mapping[Unit, Config]) -> Unit:
-    """Return the unit that watches a server, or a new one. ``running`` is the number of local servers."""
+    """Return the systemd unit of the sidecar that monitors ``server``, or the unit that a new sidecar gets.
+
+    ``running`` is the number of servers on this host. A new sidecar gets the plain unit, ``raft-exporter``,
+    if the host has only one server and no sidecar yet. Otherwise, it gets an instance of the template unit,
+    such as ``raft-exporter@vault``.
+    """
     new = PLAIN if running == 1 and not configs else Unit.of_template(server.system.name)
     return next((unit for unit, config in configs.items() if _watches(unit, config, server)), new)
 
@@ -92,8 +100,13 @@ def units_without_server(servers: Sequence[LocalServer]) -> list[Unit]:
 def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
     """Return whether the existing sidecar with this unit and configuration monitors ``server``.
 
-    An instance of the template unit monitors the system in its name. Otherwise, the API URL decides. Without
-    a URL, only the plain unit is assumed to monitor the server.
+    The first rule that applies decides:
+
+    - A unit that is named after a system, such as ``raft-exporter@vault``, monitors that system's server.
+    - If ``node.api.url`` is a Unix socket, the sidecar monitors Consul.
+    - If ``node.api.url`` is not set, the plain unit ``raft-exporter`` is assumed to monitor the server. Any
+      other unit is assumed not to.
+    - Otherwise, the sidecar monitors the server that listens on the port of ``node.api.url``.
     """
     url = urlsplit(config.node.api.url or "")
     if unit.instance in SERVER_SYSTEMS:
@@ -106,16 +119,17 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
 
 
 def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
-    """Return the plan for a sidecar that already has a configuration.
+    """Return the plan for a sidecar that already has a configuration file.
 
-    ``setup`` can replace its secrets and TLS files. In the configuration itself, it only adds the write
-    probe.
+    The plan can replace the sidecar's secrets and TLS files. The only change that it can make to the
+    configuration file is to turn on the write probe.
     """
     api, paths = config.node.api, _configured_paths(unit, config)
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
-    # A file at a path that ``setup`` would not choose belongs to something else, such as an agent. The error
-    # does not show a missing path, because it may be a secret that was pasted in place of its file.
+    # A file is "foreign" if the configuration has a path for it that ``setup`` would not choose. Another
+    # program, such as an agent, manages such a file. If a foreign file is missing, the error does not show
+    # its path: the user may have pasted a secret in place of the path.
     foreign = {name for name, path in paths.items() if path != own_paths(unit)[name]}
     if any(not paths[name].exists() for name in foreign):
         raise SetupError(f"{unit.config} names a file that is missing: see raft-exporter check-config")
@@ -153,10 +167,11 @@ def _configured_paths(unit: Unit, config: Config) -> dict[str, Path]:
 
 
 def _of_shell(system: ServerSystem, options: SetupOptions, warnings: list[str]) -> dict[str, Content]:
-    """Return the TLS files that the shell's variables name, for a sidecar that already has TLS files.
+    """Read the TLS files that variables such as VAULT_CACERT name, for a sidecar that already has TLS files.
 
-    Such a sidecar does not need the shell's files. So an error is only a warning, unless the files are to be
-    replaced.
+    With ``--replace tls``, these files replace the sidecar's files, so an unreadable one raises SetupError.
+    Without that option, ``setup`` only compares them with the sidecar's files. An unreadable file then adds a
+    line to ``warnings``, and the result is empty.
     """
     try:
         return shell.tls_files(system)
@@ -196,7 +211,11 @@ def _how_to_get(
 
 
 def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) -> Iterator[str]:
-    """Yield a warning for each given value that the existing configuration has no use for."""
+    """Yield a warning for each option, or value in the join file, that the existing sidecar will not use.
+
+    For example, ``setup`` does not change ``cluster.name`` in an existing configuration. So ``--cluster``
+    with a different name has no effect.
+    """
     joined, file = options.joined.get(plan.system.name), plan.unit.config
     cluster = joined.cluster if joined else options.cluster
     if cluster and config.cluster.name not in {cluster, f"{plan.system.name}-{cluster}"}:

@@ -19,7 +19,11 @@ from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.runtime.errors import SetupError
 
 _RAFT_FILE: Final = re.compile(r"(.+)/raft/(raft\.db|wal/[^/]+)")
-"""Matches the Raft log, which only a server with Raft storage has open: no client agent, and no command."""
+"""Matches the path of a Raft log file.
+
+A process that has such a file open is a server with Raft storage. This distinguishes the server from a client
+agent or a CLI command, which run the same program.
+"""
 _LISTENING: Final = "0A"
 
 

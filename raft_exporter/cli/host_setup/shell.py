@@ -75,9 +75,12 @@ class Administrator(NamedTuple):
 
 
 def administrator(system: ServerSystem, identity: list[str], *, for_token: bool = True) -> Administrator:
-    """Connect as the system's own command does. The token is sent only to the cluster with this identity.
+    """Return a connection with the administrator's token, using the shell's settings such as VAULT_ADDR.
 
-    ``for_token`` selects the purpose that an error names: a new token, or the rule for the write probe.
+    The token is sent only if the server at that address belongs to the cluster that ``identity`` identifies.
+
+    ``for_token`` changes only the error messages. If it is true, they say that ``setup`` wants to create a
+    token. Otherwise, they say that it wants to allow the write probe.
     """
     names, token = system.variables[0], _token(system)
     purpose = f"to create the token for {system.title}"

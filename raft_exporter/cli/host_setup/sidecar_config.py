@@ -24,7 +24,10 @@ _PLAIN: Final = re.compile(r"(/|https?://|[a-z]+[-./])[\w./:-]*\w", re.ASCII)
 """Matches the texts that need no quotes, because YAML reads them as strings."""
 WRITE_PROBE_LINE: Final = "write_probe: true # a write that changes no data, about every 5 s"
 _READ_ONLY: Final = re.compile(rf"(?m)(?<={re.escape(NODE_TOKEN)}) # read-only(?=\r?$)")
-"""Matches the comment "read-only" that ``setup`` writes beside the token. The write probe makes it wrong."""
+"""Matches the comment "# read-only" that ``setup`` writes after the token's file name in a configuration.
+
+``setup`` removes that comment when it turns on the write probe, because the token must then allow a write.
+"""
 
 
 def configuration_text(

@@ -90,7 +90,10 @@ class SidecarPlan:
 
     @property
     def replaced_kinds(self) -> set[str]:
-        """The values of ``--replace`` that the other hosts need after this run."""
+        """The kinds of files that this run replaces, as values of ``--replace``, such as "token" or "tls".
+
+        The user must pass the same values to ``setup`` on the other hosts.
+        """
         renews_token = self.administrator is not None and NODE_TOKEN in self.files.existing
         return set(map(kind_of, [*self.files.replaced, *([NODE_TOKEN] if renews_token else [])]))
 
@@ -130,6 +133,6 @@ def own_paths(unit: Unit) -> dict[str, Path]:
 
 
 def how_to_name_token(plan: SidecarPlan) -> str:
-    """Return the advice for a configuration without a token. ``setup`` does not add that key."""
+    """Return the advice to set ``node.api.token_file``, which ``setup`` does not add to an existing file."""
     path = own_paths(plan.unit)[NODE_TOKEN]
     return f"set node.api.token_file to {path} in {plan.unit.config}, and run setup again"

@@ -64,7 +64,10 @@ class ServerSystem(ABC):
         return write_probe_policy_text(self.name)
 
     def is_read_only_policy(self, rules: str) -> bool:
-        """Return whether these rules are our read-only policy of any version, except for the layout."""
+        """Return whether ``rules`` are the read-only policy of this or an earlier version of ``setup``.
+
+        The comparison ignores white space and comment lines.
+        """
         return _bare(rules) in map(_bare, (self.policy, *self.earlier_policies))
 
     def is_our_policy(self, rules: str) -> bool:
@@ -72,7 +75,7 @@ class ServerSystem(ABC):
         return self.is_read_only_policy(_bare(rules).removesuffix(_bare(self.probe_rule)))
 
     def has_policy(self, api: ServerConnection) -> bool:
-        """Return whether a token has the policy with our name."""
+        """Return whether the token of ``api`` has the policy named raft-exporter."""
         return POLICY in self._policies(api)
 
     def why_no_write_probe(self, api: ServerConnection) -> str:
@@ -215,8 +218,9 @@ class _Vault(ServerSystem):
         self.create_policy(api, rules)
 
     def create_token(self, api: ServerConnection, *, has_own_policy: bool) -> str:
-        # Drop Vault's default policy only if the policy has our rules. With other rules, the token may need
-        # the default policy to renew itself.
+        # If the policy raft-exporter has the rules that ``setup`` writes, create the token without Vault's
+        # policy ``default``. If a user has changed those rules, keep ``default``, because the token may need
+        # it to renew itself.
         body = {
             "policies": [POLICY],
             "no_default_policy": has_own_policy,
@@ -236,7 +240,7 @@ class _Agent(ServerSystem):
     """What Consul and Nomad have in common."""
 
     permissions: Mapping[str, str]
-    """The path of a request that tests each permission of the policy."""
+    """Maps each permission of the read-only policy to the path of a GET request that requires it."""
 
     def identity(self, api: ServerConnection) -> list[str]:
         """Return the addresses of the servers. Without a token, nothing else identifies the cluster."""

@@ -1,4 +1,8 @@
-"""Decides what the write probe needs: the rule in the policy, and the key in an existing configuration."""
+"""Plans the changes with which ``setup`` turns on a sidecar's write probe.
+
+The policy of the sidecar's token must allow the probe's request. An existing configuration file must also get
+the key ``node.api.write_probe``.
+"""
 
 from __future__ import annotations
 
@@ -42,23 +46,28 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
         if options.wants_write_probe(system.name) or options.token:
             _check_token(plan, options)
     elif administrator.can_add_probe_rule:
-        # Add the write probe's rule to the policy even without --write-probe. The old token may have had the
-        # permission from another policy, which the new token lacks.
+        # This run creates a new token for a sidecar that sends the write probe. So add the probe's rule to
+        # the policy, even without --write-probe. The old token may have had the permission from a second
+        # policy, which the new token will not have.
         plan.policy_editor = administrator
     elif administrator.keeps_other_policy:
         plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
 
 
 def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
-    """Test a token that this run does not create. If it lacks the permission, plan to change its policy."""
+    """Test whether an existing or user-supplied token has the permission for the write probe.
+
+    If the server refuses the probe, plan to add the probe's rule to the policy raft-exporter. SetupError if
+    ``setup`` can't grant the permission in that way. With ``--join``, a refusal causes only a warning.
+    """
     system, token, error = plan.system, plan.files.wanted.get(NODE_TOKEN), probe_error(plan)
     if error is None:
         return
     if not error.is_refusal:
         plan.warnings.append(f"can't test whether the sidecar has {_permission(plan)}: {error}")
         return
-    # If the server refuses the write probe on a joining host, only warn: that host needs its sidecar even if
-    # the probe can't work yet.
+    # With --join, a refused write probe causes only a warning. This host should get its sidecar even if the
+    # probe can't work yet.
     if system.name in options.joined:
         plan.warnings.append(
             f"{system.title} refuses the write probe, which needs {_permission(plan)}. On a host with an "
@@ -101,7 +110,10 @@ def edited_config(plan: SidecarPlan) -> str:
 
 
 def check_versions(plans: Sequence[SidecarPlan], options: SetupOptions) -> None:
-    """Warn of each server that is too old for the probe. SetupError if ``--write-probe`` has no effect."""
+    """Add a warning to each plan whose server is too old for the write probe.
+
+    If the user has passed ``--write-probe`` and all servers are too old, raise SetupError instead.
+    """
     if options.write_probe and all(plan.why_no_write_probe for plan in plans):
         raise SetupError(f"{plans[0].why_no_write_probe}: run setup without --write-probe")
     for plan in plans:
