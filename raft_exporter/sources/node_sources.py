@@ -65,7 +65,10 @@ The observer tries to connect twice per second.
 _FIND_SECONDS: Final = 5.0
 """Seconds between two searches for a server on this host."""
 _RARE_FIND_SECONDS: Final = 30.0
-"""Seconds between two searches if the members are configured, because such a node may have no API at all."""
+"""Seconds between two searches for a server on this host, if Raft addresses are configured but no system.
+
+The searches are rare, because such a node may have no API at all.
+"""
 _FLUSH_SECONDS: Final = 0.1
 """Seconds between two conversions of the received telemetry to evidence."""
 
@@ -181,7 +184,10 @@ class NodeSources:
 
     @property
     def may_wait(self) -> bool:
-        """Whether the API can wait for other members before it answers."""
+        """Whether the node's API may wait for other members before it answers a poll.
+
+        If so, a failing member can be the cause of a slow answer, so the leader is not blamed for it.
+        """
         return self._adapter is not None and self._adapter.may_wait
 
     @property
@@ -260,10 +266,11 @@ class NodeSources:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How to give a health check the data that it needs, where the usual advice does not fit.
+        """The advice for operators whose health checks lack data, where it replaces the default advice.
 
-        The keys are the names of the needs in ``health/checks/needs.py``. The advice depends on the system,
-        and on whether its API answers and accepts the token.
+        Each key names one kind of data, such as the members' log positions. It is the name of a ``Need`` in
+        ``health/checks/needs.py``. The advice depends on the node's system, and on whether its API answers
+        and accepts the token.
         """
         if self._api is None:
             return {}
@@ -294,7 +301,11 @@ class NodeSources:
         return None if self._api is None else self._api.token
 
     async def _find(self, config: Config) -> None:
-        """Look for a server on this host, unless an observer connects."""
+        """Search this host for the node's API, and start polling the API once it is found.
+
+        The search repeats until it succeeds, or until another source, such as the observer, makes it
+        unnecessary.
+        """
         if OBSERVER in self._state.inputs.up:
             await asyncio.sleep(_OBSERVER_SECONDS)
         node, peers = replace(config.node, heartbeat_timeout=None), [peer.address for peer in config.peers]
@@ -392,8 +403,9 @@ class NodeSources:
         if self._up(OBSERVER):
             return
         if isinstance(evidence, TelemetryHeard) and self._telemetry.heard_at > NEVER:
-            # The API's metrics lack the heartbeats. If they counted as a sign that the telemetry is up, the
-            # missing heartbeats would make the members look silent.
+            # ``TelemetryHeard`` means that all heartbeats up to this moment have been reported. But this
+            # record comes from the API's metrics, which give no evidence of heartbeats. If the real telemetry
+            # had stopped, the record would make the members look silent. So drop it.
             return
         if isinstance(evidence, NodeStatus) and evidence.role is Role.UNKNOWN:
             # Some APIs do not report the role. Telemetry may show it.

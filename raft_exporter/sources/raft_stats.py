@@ -59,7 +59,10 @@ def parse_go_duration(text: str) -> float | None:
 
 
 def has_contact(text: str) -> bool:
-    """Return whether a ``last_contact`` is a time. On the leader it is "0", without a leader "never"."""
+    """Return whether the ``last_contact`` of the Raft statistics is a duration.
+
+    It is not if the node leads ("0"), or has not had contact with a leader yet ("never").
+    """
     return text not in _NO_CONTACT
 
 

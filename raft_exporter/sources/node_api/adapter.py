@@ -36,7 +36,7 @@ from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
 FULL_POLL_EVERY: Final = 10
-"""The number of polls between two full polls, in which an adapter also reports what has not changed."""
+"""Every tenth poll is a full poll, in which an adapter also reports the evidence that has not changed."""
 OPTIONAL_SHARE: Final = 0.5
 """The share of a poll's timeout that an optional request may take, so that it can't make the poll fail."""
 MAX_JSON: Final = 512 * 1024
@@ -49,7 +49,7 @@ NO_SETTING: Final = "no setting adds it: the server does not report it"
 FORWARDING: Final = "forwarding test"
 """The name under which ``doctor`` says why the sidecar can't tell whether its node forwards requests."""
 PROMOTIONS: Final = "promotions"
-"""The name under which ``doctor`` says that the server does not report which non-voters should vote."""
+"""The key in ``hints`` for the notice that the server does not report which non-voters will get a vote."""
 _JSON: Final = ("application/json",)
 _REASONS: Final = {401: "permission", 403: "permission", 404: "not_found"}
 NO_CONFIG: Final = NodeConfig()
@@ -104,9 +104,10 @@ UNKNOWN_PROMOTIONS: Final = OptionalHint(
 
 
 class Product(NamedTuple):
-    """The facts about a server that select its wording in ``config/profiles.yml``.
+    """The name, the version and the seal type of a server, which select the texts of its alerts.
 
-    The sidecar keeps these facts while the server is down, because the alerts need the wording then.
+    Those texts are in ``config/profiles.yml``. The sidecar keeps these values while the server is down,
+    because the alerts about that outage need them.
     """
 
     name: str = ""
@@ -128,7 +129,10 @@ class WriteRequest(NamedTuple):
     permission: str
     """The only permission that the request needs, in words for the user."""
     requirement: str
-    """What else the request needs. ``doctor`` shows this if the server does not accept the request."""
+    """A sentence about the request's requirements besides the permission, such as the type of the token.
+
+    ``doctor`` shows it if the server does not accept the request.
+    """
     body: Mapping[str, object] | None = None
     answer: bytes = b""
     """How the body of a successful response begins, if the status alone does not show success."""
@@ -147,10 +151,11 @@ class Adapter(ABC):
     detection_path: ClassVar[str] = ""
     """A path that identifies the system, and that needs no token. See :meth:`recognizes`."""
     protects_detection_path: ClassVar[bool] = False
-    """Whether the server can require a token for ``detection_path`` after all.
+    """Whether the server can be configured to require a token even for ``detection_path``.
 
-    Other systems lack that path. So if a server refuses only this path for lack of a token, that identifies
-    the system too.
+    The detection requests the detection paths of all systems, without a token. Suppose that it recognizes
+    none of the answers, and that this path is the only one that gets status 401 or 403. The server then
+    counts as this system, because other systems do not have this path.
     """
 
     api_port: ClassVar[int] = 0
@@ -193,10 +198,10 @@ class Adapter(ABC):
     """The request of the write probe. None if the system has no write without an effect."""
 
     needs_special_request: ClassVar[bool] = False
-    """Whether the server answers status requests even while it serves no clients.
+    """Whether the adapter needs an extra request to test that the leader serves its clients.
 
-    A successful poll then does not prove that the leader serves, so the adapter tests that with a request of
-    its own.
+    Vault needs one, because it answers status requests even while it serves no clients. On a system without
+    this flag, each successful poll of the leader counts as proof that it serves.
     """
 
     delivers: ClassVar[dict[Need, Condition]] = {
@@ -234,10 +239,10 @@ class Adapter(ABC):
         "raft_exporter_observations_total": Condition.NEVER,
         "raft_exporter_observations_dropped_total": Condition.NEVER,
     }
-    """For each metric that depends on the system, what must be set up for it to have a value.
+    """What the user must set up to get each metric on this system, such as a token or telemetry.
 
-    The examination (``tests/exam``) checks this on real servers. A metric that only some systems have needs
-    an entry only in their adapters.
+    Only the metrics that depend on the system are listed. ``tests/exam`` checks the entries on real servers.
+    If only some systems have a metric, it is enough to list it in the adapters of those systems.
     """
     check_conditions: ClassVar[dict[str, Condition]] = {
         LEADER_DEPOSED.name: Condition.NEVER,
@@ -284,7 +289,8 @@ class Adapter(ABC):
         host.
         """
         hosts = {server: _host(server.address) for server in servers}
-        # A loopback address matches on every host, so such servers are only the last choice.
+        # A loopback address would match the sidecar on any host. So a server with such an address is chosen
+        # only if no other server matches.
         everywhere = at_loopback(servers)
         real = {server: host for server, host in hosts.items() if server.id not in everywhere}
         found = (
@@ -302,10 +308,14 @@ class Adapter(ABC):
         return None
 
     async def _refusal_of_token(self, api: Api) -> str | None:
-        """Ask the server whether it knows the token, and return the value for :attr:`refused_token`.
+        """Request ``whoami_path`` to find out whether the token is valid.
 
-        Call this after a refused request, because only this request tells an invalid token from a missing
-        permission. Return None if the server can't answer it at present.
+        Call this after the server has refused another request. That refusal can mean an invalid token or a
+        missing permission, whereas any valid token can read ``whoami_path``.
+
+        The result is the new value for :attr:`refused_token`: a sentence if the token is invalid or expired,
+        and an empty string if it is valid or none is sent. The result is None if the request fails for
+        another reason.
         """
         if not api.sends(self.auth_header):
             return ""
@@ -314,7 +324,7 @@ class Adapter(ABC):
                 answer = await api.get(self.whoami_path)
         except (TimeoutError, NodeError):
             return None
-        # Nomad answers 500 to an expired token, and names it in the text.
+        # Nomad answers an expired token with status 500, and with an error that contains the word "token".
         if answer.status == 403 or (answer.status == 500 and b"token" in answer.body[:1024]):
             return f"{' or '.join(self.names)} reports that the token is invalid or has expired."
         return "" if answer.status == 200 else None
@@ -328,14 +338,17 @@ class Adapter(ABC):
 
     @property
     def may_wait(self) -> bool:
-        """Whether the API can wait for other members before it answers."""
+        """Whether the node's API may wait for other members before it answers a poll.
+
+        If so, a failing member can be the cause of a slow answer, so the leader is not blamed for it.
+        """
         return False
 
     def advice(self) -> dict[str, str]:
-        """Return this system's own advice on how to get the data that health checks need.
+        """Return the advice for operators whose health checks lack data, where it is specific to this system.
 
-        The keys are the names of the needs in ``health/checks/needs.py``. A need without an entry gets the
-        usual advice.
+        Each key names one kind of data, such as the members' log positions. It is the name of a ``Need`` in
+        ``health/checks/needs.py``. For all other kinds, the default advice of the ``Need`` is shown.
         """
         return {
             need.name: NO_SETTING for need, condition in self.delivers.items() if condition is Condition.NEVER
@@ -381,7 +394,10 @@ class ChangeFilter:
         self._reported: dict[type, _Lasting] = {}
 
     def begin(self) -> bool:
-        """Begin a poll. Return whether it is a tenth one, in which the adapter requests everything."""
+        """Begin a poll, and return whether it is a full poll, in which unchanged evidence passes too.
+
+        The first poll is a full one, and so is every tenth after it.
+        """
         is_full = self._count % FULL_POLL_EVERY == 0
         self._count += 1
         if is_full:

@@ -49,7 +49,10 @@ class _Server(Struct, frozen=True, rename="pascal"):
     id: Id = field(name="ID")
     healthy: bool
     contact: Annotated[str, Meta(max_length=64)] | None = field(name="LastContact", default=None)
-    """The time since the server's last heartbeat, to the nanosecond, as it last reported it to the leader."""
+    """The time since the server last heard from the leader, to the nanosecond.
+
+    The value comes from the last statistics that the autopilot has fetched from that server.
+    """
     last_index: Annotated[int, Meta(ge=0, le=2**63 - 1)] | None = None
     name: str | None = None
     address: str | None = None
@@ -78,9 +81,9 @@ class AgentAutopilot:
         self._health: tuple[tuple[str, bool], ...] = ()
         self._due = self._valid_until = NEVER
         self._contacts: dict[str, tuple[str, float]] = {}
-        """By follower id: the ``LastContact`` in the autopilot's last answer, and since when it is unchanged.
+        """Each follower's latest ``LastContact`` and the time at which that value first appeared, by id.
 
-        That time is when the first request that returned the value was sent.
+        The time is when the sidecar sent the first request that returned the value.
         """
         self._read_at = NEVER
         """When the request for the last valid answer was sent."""
@@ -112,10 +115,12 @@ class AgentAutopilot:
         return self._health if now < self._valid_until else ()
 
     def unreached(self, now: float) -> tuple[str, ...]:
-        """Return the followers from which the autopilot gets no new statistics.
+        """Return the followers whose statistics in the autopilot have not changed for 10 s.
 
-        While gossip reaches such a follower, the autopilot judges it by its last statistics, and may call it
-        healthy. The result is empty if the statistics of all followers are unchanged.
+        The autopilot can't fetch new statistics from such a follower. As long as gossip reaches the follower,
+        the autopilot judges it by the old statistics, and may still call it healthy.
+
+        Followers are returned only if the statistics of at least one other follower do change.
         """
         if not self._health or now >= self._valid_until:
             return ()
@@ -123,7 +128,10 @@ class AgentAutopilot:
         return tuple(same) if len(same) < len(self._contacts) else ()
 
     def new_logs(self, now: float) -> list[MemberLog]:
-        """Return the log positions that the leader learned between its last two answers, each only once."""
+        """Return the followers' log positions that are new in the autopilot's answers since the last call.
+
+        A position is new if the follower's statistics differ from those in the previous answer.
+        """
         logs, self._logs = self._logs, []
         return [MemberLog(peer, index, now - at) for peer, index, at in logs]
 

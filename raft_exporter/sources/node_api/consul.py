@@ -98,7 +98,10 @@ class ConsulAdapter(Agent):
 
     @staticmethod
     def recognizes(answer: object) -> bool:
-        """Return whether the answer is the address of a leader. It is empty without a leader."""
+        """Return whether the answer is a JSON string, as Consul sends for the leader's address.
+
+        The string is empty while the cluster has no leader.
+        """
         return isinstance(answer, str)
 
     async def _own(self, api: Api) -> OwnServer:

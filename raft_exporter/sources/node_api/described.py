@@ -105,10 +105,13 @@ class GaugeAdapter(DescribedAdapter):
         return [NodeStatus(role=role, heartbeats=False)]
 
     def _check_label(self, name: str, wanted: str, values: Sequence[str]) -> None:
-        """Check the configured label of the gauge, when no series has the ``wanted`` value for it.
+        """Check ``node.api.leader_gauge`` for a mistake, after no series had the label ``name="wanted"``.
 
-        That can be normal: some programs export only their present state, so a follower has no series for
-        "leader". Raise NodeError if the label is certainly wrong, and add a hint if it may be wrong.
+        ``values`` are the values that the series do have for that label. A missing series can be normal: some
+        programs export only their present state, so a follower has no series for "leader".
+
+        Raise NodeError if the setting is certainly wrong, for example if no series has the label at all. Add
+        a hint if it may be wrong, because a value is not the name of a Raft role.
         """
         listed = ", ".join(shown(each) for each in values[:_MAX_VALUES])
         text = f"no series has {name}={shown(wanted)}: " + (f"found {listed}" if values else "no such label")
@@ -127,7 +130,11 @@ class JsonAdapter(DescribedAdapter):
 
     @property
     def may_wait(self) -> bool:
-        """Whether the API can wait for other members. The endpoints in ``programs.yml`` do not."""
+        """Whether the API may wait for other members before it answers a poll.
+
+        This is assumed for an endpoint that the user has described. The endpoints of the programs in
+        ``config/programs.yml`` answer without waiting.
+        """
         return self._node.system is None
 
     async def ask(self, api: Api) -> Sequence[Evidence]:

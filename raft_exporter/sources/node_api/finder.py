@@ -56,8 +56,9 @@ class _Wanted(NamedTuple):
         port = address[1] if address else usual_port
         if not self.allows(port):
             return f"its Raft port {port} is not in node.raft or peers"
-        # ``Finder`` sends no token, even if one is configured, and Consul and Nomad then report an address in
-        # place of the id. The expected id was learned with the token, so the two can't be compared.
+        # ``Finder`` does not send the token from ``node.api.token_file``. Without a token, Consul and Nomad
+        # report the server's address in place of its id. The expected id is a real id if a token is
+        # configured, so a difference from that address proves nothing.
         if own is None or self.id in {None, own.id} or (self.has_token and own.id == own.address):
             return ""
         return f"its id is {own.id}, but the configuration or the database has {self.id}"
@@ -108,7 +109,11 @@ class Finder:
         return found[0]
 
     async def _find_programs(self, node: NodeConfig, wanted: _Wanted) -> list[NodeConfig]:
-        """Return the configuration for each described program that reports its members and this node."""
+        """Return the node's configuration for each program in ``config/programs.yml`` that runs this node.
+
+        Only programs whose API lists the members are tried. A program matches if its API answers on this
+        host, and the identity in the answer fits ``wanted``.
+        """
         candidates = [with_defaults(replace(node, system=name)) for name in _NAME_MEMBERS]
         found = zip(candidates, await asyncio.gather(*map(self._identity_of, candidates)), strict=True)
         return [config for config, own in found if own and not wanted.mismatch(own, 0)]
@@ -148,7 +153,10 @@ class Finder:
             return f"{url}: {error}" if wanted.allows(system.raft_port) else ""
 
     async def _server_at(self, node: NodeConfig, wanted: _Wanted) -> NodeConfig:
-        """Return the configuration with the system of its URL. NodeError if that is not this Raft node."""
+        """Detect which system answers at ``node.api.url``, and return ``node`` with that ``api.kind``.
+
+        NodeError if the server there is not a Raft server, or does not fit the ``wanted`` node.
+        """
         url, tls = node.api.url or "", node.api.tls
         context = await asyncio.to_thread(tls_context, tls) if url.startswith("https:") else None
         connect = partial(Api, self._session(socket_of(url)), url, _TIMEOUT, tls=tls, context=context)

@@ -144,13 +144,17 @@ class Gossip:
         return {member.known_tags.id: member.name for member in named if member.known_tags.id}
 
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
-        """Return what the gossip says about the cluster of ``own``, whose Raft has these ``servers``."""
+        """Return what the gossip says about the servers of this cluster, such as which have failed or moved.
+
+        ``own`` is this server's entry in the gossip, and ``servers`` are the members in its Raft
+        configuration.
+        """
         own_tags = own.known_tags
         # Keep only the servers of this server's region, because the gossip of Nomad has those of all regions.
         region = [member for member in self._members if member.known_tags.region == own_tags.region]
         alive = [member for member in region if member.status in _ALIVE]
-        # A server counts as failed only if its id is not alive too: after a rename, it stays in the gossip as
-        # failed under its old name.
+        # A renamed server is in the gossip twice with the same id: as failed under its old name, and as alive
+        # under its new one. So an id counts as failed only if no alive entry has it.
         failed = [
             peer
             for peer in _ids(each for each in region if each.status in _FAILED)
@@ -183,7 +187,11 @@ def _may_vote(member: GossipMember) -> bool:
 
 
 def _expected_voters(own_tags: Tags, servers: Sequence[Server]) -> int | None:
-    """Return ``bootstrap_expect``, or None if it is not set or may include non-voters of redundancy zones."""
+    """Return the expected number of voters, from the server's setting ``bootstrap_expect``.
+
+    Return None if the setting is missing. Also return None if the cluster has non-voters that may be meant to
+    stay non-voters, as with redundancy zones, because the setting may count them too.
+    """
     has_nonvoters = any(server.suffrage is Suffrage.NONVOTER for server in servers)
     return None if has_nonvoters and not own_tags.promotes_all else int(own_tags.expect or 0) or None
 

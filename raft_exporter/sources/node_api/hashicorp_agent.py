@@ -62,13 +62,17 @@ CONFIGURATION: Final = "/v1/operator/raft/configuration?stale=true"
 REFUSED_FOR: Final = 300
 """Polls until the adapter retries an endpoint that has refused the token: about five minutes."""
 SETTLED: Final = 30
-"""After this many polls with a leader, a restarted server knows all tokens, unless it needs a snapshot.
+"""The number of polls with a leader after which a restarted server is expected to know all tokens.
 
 Tokens are stored in the Raft log. After a restart, the leader's first log entries can arrive ten seconds
-after its first heartbeat. Until then, a rejected token need not be invalid.
+after its first heartbeat. So during these polls, the server may reject a valid token. A server that needs a
+snapshot can take longer (``_RESTORING``).
 """
 _RESTORING: Final = 600
-"""For how many polls with a leader a server may still be waiting for the snapshot that contains the token."""
+"""The number of polls with a leader during which a restarted server may still be waiting for a snapshot.
+
+If the token is stored in that snapshot, the server rejects the token until the snapshot has arrived.
+"""
 _RESTORING_PAUSE: Final = 10
 """Polls between two attempts with a rejected token, while the server may be waiting for a snapshot.
 
@@ -155,7 +159,11 @@ class Agent(Adapter):
         self._refused: dict[str, int] = {}
         """The endpoints that have refused the token, each with the number of polls until the next attempt."""
         self._rejects_token = False
-        """The token is invalid, or was refused too soon after a restart to tell why."""
+        """Whether the server rejects the token itself, as opposed to a request that lacks a permission.
+
+        During the first ``SETTLED`` polls with a leader, the two can't be told apart, so any refusal of the
+        token sets this flag.
+        """
         self._polls_with_leader = 1
         """The number of consecutive polls that have succeeded and found the same leader."""
         self._leader: str | None = None
@@ -172,7 +180,11 @@ class Agent(Adapter):
 
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
-        """Return whether an answer is the refusal of a rate limit. The autopilot uses the same status."""
+        """Return whether an answer is the refusal of a rate limit, which has status 429.
+
+        The autopilot's endpoint also answers with status 429 if the cluster is unhealthy. That does not
+        count.
+        """
         return Adapter.is_limited(answer) and not reports_unhealthy(answer)
 
     @classmethod
@@ -197,8 +209,9 @@ class Agent(Adapter):
         received_at = asyncio.get_running_loop().time()
         if own is None:
             self._adopt_known_ids(api)
-        # A server without a leader can hold a request until it can check the token. If the request for its
-        # own state has timed out like that, skip the request for the members, which it would hold too.
+        # A server without a leader can delay its answers until it is able to check the token. If the request
+        # for the agent's state has failed in this way, the request for the members would be delayed too, so
+        # skip it.
         is_waiting = own is None and SELF not in self._refused and not leader_address
         members = None if is_waiting else await self._members(api, own, due=due)
         if members is not None:
@@ -219,8 +232,8 @@ class Agent(Adapter):
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause
-        # Request no metrics without a leader. The server may have restarted between two polls, and its first
-        # interval of metrics is then incomplete.
+        # Request the metrics only while the server has a leader. A server without one may have restarted
+        # between two polls, and its first 10 s interval of metrics would be incomplete.
         is_ready = bool(leader_address) and received_at >= self._metrics_from
         is_needed = is_ready and not self.situation.sees_main_loop
         # A token that can't read the agent's state can't read its metrics either.
@@ -364,8 +377,9 @@ class Agent(Adapter):
         addresses = await read(api, PEERS, _PEERS) or ()
         if not self._names:
             return configuration(PEERS, (Server(address, address) for address in addresses))
-        # Addresses must not replace the known ids. The exception is a server that lists only itself: it has
-        # started a new cluster, in which the token is unknown.
+        # Once the ids are known, ignore this list, because its addresses would replace the ids. There is one
+        # exception: if the list has only this server, the server has started a new cluster, which does not
+        # know the token. That one-member configuration is reported.
         for server in self._servers:
             if server.id == self._node_id and addresses == [server.address]:
                 return Configuration((server,))
@@ -400,7 +414,9 @@ class Agent(Adapter):
     def _identity(self, api: Api, own: OwnServer | None) -> NodeIdentity | None:
         if own is not None and own.heartbeat_timeout is not None:
             self._heartbeat_timeout = own.heartbeat_timeout
-        # Below Raft protocol 3, the id of a server is its address, and it keeps that id after an upgrade.
+        # The agent's node id is its Raft id only from Raft protocol 3 on. With an older protocol, the Raft id
+        # is the server's address. A server that was upgraded to protocol 3 can still be listed under that
+        # address, so look for such an entry if the node id is not among the members.
         if own is not None and own.id is not None and (number(own.stats.protocol_version) or 3) >= 3:
             address = address_of(own.id, self._servers)
             upgraded = [] if address else [server for server in self._servers if server.id == server.address]
@@ -420,11 +436,12 @@ class Agent(Adapter):
         if own is not None:
             status = own.stats.status(leader_id, leader_address or "")
             if status.role is Role.LEADER and identity is not None:
-                # A leader names itself by its id. A lookup by address can fail, because its address can be
-                # newer than the one in the configuration.
+                # If this node leads, use its own id as the leader's id. The lookup by address above can fail,
+                # because the node may have a new address that the Raft configuration does not have yet.
                 status = replace(status, leader_id=identity.id)
             return status
-        # The agent reports the leader that its own Raft node follows, or itself.
+        # Without the agent's state, derive the role from the leader that the agent names. That leader comes
+        # from the agent's own Raft node: it is either this node, or the one that this node follows.
         role = Role.UNKNOWN
         if leader_id and identity is not None:
             role = Role.LEADER if identity.id == leader_id else Role.FOLLOWER

@@ -33,9 +33,10 @@ _LONGEST_RETRY: Final = 3600.0
 The pause doubles with each status 500, because Consul logs an error for each request while a metric is NaN.
 """
 _AFTER_TIMEOUT: Final = (1.0, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0)
-"""The pauses, in seconds, after the first timeouts in a row.
+"""The pauses, in seconds, after the first, second and each further timeout in a row.
 
-They are short, because a server whose disk begins to hang is often slow, and that is when the metrics matter.
+They are much shorter than the pause after other failures. A server whose disk begins to hang is often slow to
+answer, and its metrics are needed most at that time.
 """
 _HEARTBEATS: Final = 10
 """How many sent heartbeats in one interval show that the node is a leader.
@@ -129,20 +130,22 @@ class Intervals:
         """The latest time at which the last 10 s interval of the server's metrics can have ended."""
 
     def hurry(self, now: float) -> None:
-        """Send the next request at once, and retry failures without a pause for ``_TAKEOVER`` seconds.
+        """Send the next request at once, and retry failures without the long pause for ``_TAKEOVER`` seconds.
 
-        Call this when the node becomes able to answer, as a Vault server does when it becomes active. A later
-        hang is detected sooner if an earlier response has had a sign of the main loop.
+        Call this when the node begins to serve its metrics, as a Vault server does when it becomes active.
+        The aim is to get an early proof that the main loop works. Without such a proof, detecting a hang
+        takes two intervals instead of one.
         """
         self._due, self._hurry_until = NEVER, now + _TAKEOVER
         self._retry, self._timeouts = _RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
-        """Return the evidence from a new interval. The result is empty without one, or if the request fails.
+        """Request the last 10 s of metrics if that is due, and return their evidence of the main loop.
 
-        A busy server can take longer than one poll to answer. A later poll then uses that answer. Nothing is
-        requested unless ``is_needed``. For example, the metrics are not needed while telemetry shows the main
-        loop.
+        The result is empty if there is no new interval, or if the request fails. A busy server can take
+        longer than one poll to answer, and a later poll then uses that answer.
+
+        Pass ``is_needed=False`` to request nothing, for example while telemetry already shows the main loop.
         """
         if not is_needed:
             self.reset()
@@ -171,13 +174,14 @@ class Intervals:
         if before == NEVER:
             # Skip the first interval: it can be incomplete, and the time of its end is unknown.
             return []
-        # _ended_by is the latest time at which the interval can have ended. If it had not ended at the
-        # expected time, the clocks have drifted apart, and the estimate starts again from now.
+        # _ended_by is the latest time at which this interval can have ended. It is expected to be 10 s after
+        # that of the previous interval. If a request at or after the expected time still got the previous
+        # interval, the server's clock has drifted from the sidecar's. The estimate then restarts from now.
         expected = self._ended_by + _SECONDS
         self._ended_by = now if before >= expected else min(now, expected)
         self._due = self._ended_by + _SECONDS
-        # _ended_at is the earliest time at which the interval can have ended: after the previous request, and
-        # 10 s after the previous interval.
+        # _ended_at is the earliest time at which this interval can have ended. It can't have ended before the
+        # previous request, which still got the previous interval, nor less than 10 s after that interval.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
         return self._evidence(interval, now - self._ended_at)
@@ -197,8 +201,9 @@ class Intervals:
         if self._main_loop.at == NEVER:
             if not (hung_before and interval.has_hung_leader):
                 return []
-            # The main loop has hung since before the first request. Two intervals in a row that show a hung
-            # leader are the proof, and the hang counts from the end of the first of them.
+            # No interval has shown a working main loop, and the last two both show a hung leader. So the hang
+            # began before the sidecar's first request. Its true start is unknown, so count it from the end of
+            # the first of these two intervals.
             self._main_loop.at = self._ended_at - _SECONDS
             return [MainLoopWorked(age + _SECONDS, within=_SECONDS), TelemetryHeard(age)]
         works = self._main_loop.at == self._ended_at

@@ -50,7 +50,11 @@ _NUMBERS: Final = (Suffrage.VOTER, Suffrage.NONVOTER, Suffrage.STAGING)
 
 
 def find(value: object, parts: Sequence[str]) -> object:
-    """Return the value at a path, or UNSET. A key can contain dots: the longest key that matches applies."""
+    """Return the value at a path in decoded JSON, or UNSET if there is none.
+
+    ``parts`` is the path, split at its dots. A JSON key can contain dots too, so longer keys are tried first.
+    For the path ``a.b``, the key ``"a.b"`` takes precedence over the key ``"b"`` inside ``"a"``.
+    """
     if not parts:
         return value
     if isinstance(value, dict):
@@ -100,19 +104,24 @@ class Fields:
         return number(self.get(name, Count))
 
     def role(self) -> Role:
-        """Return the role. It is unknown if the field has another word."""
+        """Return the node's role from the field ``role``, which is a boolean or a name such as "Leader".
+
+        True means leader, and false means follower. The role is unknown if the field is missing, or if its
+        value is not the name of a role.
+        """
         word: bool | str | None = self.get("role", bool | _Word)
         if isinstance(word, bool):
             return Role.LEADER if word else Role.FOLLOWER
         word = (word or Role.UNKNOWN).lower()
         if word not in _ROLES:
             self.missing["role"] = f"expected one of {', '.join(_ROLES)}, got another word"
-            # Do not show the word. If the configured path is wrong, the word can be a secret.
+            # Keep the field's value out of the output of ``doctor``. If the configured path is wrong, it can
+            # point to a secret.
             self._show("role", Role.UNKNOWN)
         return _ROLES.get(word, Role.UNKNOWN)
 
     def last_contact(self) -> float | None:
-        """Return seconds. The field can also be a Go duration."""
+        """Return the seconds since the last contact with the leader, from a number or a Go duration."""
         found: float | str | None = self.get("last_contact", _Seconds | _Word)
         if not isinstance(found, str):
             return found
@@ -140,7 +149,10 @@ class Fields:
         return servers if len(servers) == len(found) else None
 
     def _server_with_id(self, key: str, value: object) -> Server | None:
-        """Return an entry of a map from ids to addresses or to objects."""
+        """Return the server for one entry of a JSON object that lists the members by id.
+
+        ``key`` is the server's id. ``value`` is either its address, or an object with its fields.
+        """
         if isinstance(value, dict):
             return self._server({self._paths.server_id: key} | value)
         if not isinstance(value, str) or split_address(value) is None:

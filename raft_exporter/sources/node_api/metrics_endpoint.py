@@ -27,7 +27,10 @@ REASONS: Final = (
 """The reasons to reject a scrape, or a line of it."""
 
 _MAX_INTERVAL: Final = 1.0
-"""The longest time between two scrapes, in seconds. In between, the heartbeats are unknown."""
+"""The upper limit for the scrape interval, in seconds.
+
+The limit is low, because the sidecar learns of new heartbeats only with the next scrape.
+"""
 
 
 class PrometheusTelemetry(Poller):

@@ -61,7 +61,11 @@ class NewConnections:
         self._forget_certificate(why)
 
     def _forget_certificate(self, why: Sign | None) -> None:
-        """Forget the certificate after a failure, unless its expiry is the reason for that failure."""
+        """Forget the server's certificate after a failed connection, unless it failed because of the expiry.
+
+        The certificate is kept only if ``why`` is an expired certificate, and the known certificate has
+        indeed expired.
+        """
         has_ended = self.certificate is not None and self.certificate.unix_end < time.time()
         if not (has_ended and why is Sign.EXPIRED):
             self.certificate = None

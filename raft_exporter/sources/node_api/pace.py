@@ -17,24 +17,31 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.sources.telemetry.heartbeats import SOURCE as TELEMETRY
 
 _AFTER_CHANGE: Final = 5
-"""For how many polls after a change in the cluster every costly request is sent, even if all is well.
+"""The number of polls after a change in a healthy cluster in which all costly requests are sent.
 
-Some answers show a change only a second or two later.
+One poll is not enough, because some answers show the change only a second or two later.
 """
 _TROUBLE: Final = 30
-"""For how many polls after a change in the cluster all costly requests are sent, if it has a problem.
+"""The number of polls after a change in an unhealthy cluster in which all costly requests are sent.
 
-That is longer than an election takes.
+These polls last longer than an election.
 """
 _WATCHFUL: Final = 120
-"""For how many polls after a change in the cluster costly requests stay frequent, if it has a problem."""
-_WATCHFUL_PAUSE: Final = 5
-"""The most polls between two costly requests while the cluster has a problem.
+"""The number of polls after a change in an unhealthy cluster during which costly requests stay frequent.
 
-This limit applies until ``_WATCHFUL`` polls after the last change.
+In the first ``_TROUBLE`` of these polls, the requests are sent every time. In the rest, they are sent at
+least once in ``_WATCHFUL_PAUSE`` polls.
+"""
+_WATCHFUL_PAUSE: Final = 5
+"""The most polls between two costly requests of the same kind, after a change in an unhealthy cluster.
+
+This limit ends ``_WATCHFUL`` polls after the last change.
 """
 _RECENT: Final = 15.0
-"""Seconds within which the telemetry of a healthy node has a sign of its main loop."""
+"""The maximum age, in seconds, of the last proof in the telemetry that the node's main loop works.
+
+With an older proof, the telemetry does not count as showing the main loop (``Situation.sees_main_loop``).
+"""
 
 
 class ReportingLeader(Struct, frozen=True):
@@ -69,13 +76,20 @@ class Situation(Struct, frozen=True):
     """
 
     summary: object = None
-    """The members' states, and the leader and members in each report. A change speeds up the requests."""
+    """A value that is only compared between polls, to notice a change in the cluster.
+
+    It has each member's state, and the leader and the members that each other sidecar reports. After a
+    change, the adapter sends its costly requests more often.
+    """
     is_well: bool = False
     """All members are online, and this node and the other sidecars' recent reports name the same leader."""
     sees_logs: bool = False
     """Each online member's own sidecar reports its log position, so the autopilot is not needed for that."""
     sees_main_loop: bool = False
-    """The telemetry of the node shows its main loop, or the sidecar has just begun to listen for it."""
+    """Whether the telemetry shows that the node's main loop works, so the API's metrics are not needed.
+
+    If the sidecar listens for telemetry, this is also true for the first 15 s after its start.
+    """
     probe_works: bool = False
     """The write probe of this sidecar works, which shows that the server serves requests."""
     own_id: str | None = None
@@ -121,13 +135,18 @@ class Pace:
         self._poll = self._changed_at = 0
         self._summary: object = None
         self._longest = 1.0
-        """The most polls that any costly request may pause at present. A recent change lowers this limit."""
+        """The present upper limit for the pause of costly requests, in polls.
+
+        It is low after a change in the cluster, and infinite otherwise.
+        """
         self._asked_at: dict[str, float] = {}
 
     def begin(self, summary: object, *, is_well: bool, backs_off: bool) -> None:
-        """Begin a poll. ``summary`` is any value whose change should speed up the requests.
+        """Begin a poll, and decide how often the costly requests are sent at present.
 
-        The requests speed up less if the client ``backs_off`` from an overloaded server.
+        ``summary`` describes the cluster. If it differs from the previous poll's, the requests become more
+        frequent for a while, and for longer unless the cluster ``is_well``. ``backs_off`` means that the
+        server is overloaded. A change then shortens the pauses to five polls instead of one.
         """
         self._poll += 1
         if summary != self._summary:
@@ -143,8 +162,8 @@ class Pace:
     def is_due(self, request: str, pause: int, *, hurries: bool = True) -> bool:
         """Return whether to send ``request`` in this poll, and if so, count it as sent.
 
-        A request is due ``pause`` polls after it was last sent. If it ``hurries``, it is due sooner after a
-        change.
+        A request is due ``pause`` polls after it was last sent. After a change in the cluster, that pause is
+        shortened for a while. Pass ``hurries=False`` to always keep the full pause.
         """
         if self._poll - self._asked_at.get(request, NEVER) < min(pause, self._longest if hurries else pause):
             return False

@@ -15,9 +15,10 @@ from raft_exporter.sources.node_api.throttle import PATIENT
 _PATIENCE: Final = 30.0
 """Seconds after which a request without an answer is sent again."""
 _MAX_STEP: Final = 2.0
-"""The most seconds of waiting that count between two polls.
+"""The most seconds that one gap between two polls adds to a request's waiting time.
 
-A longer gap means that the sidecar, or the host that it shares with the server, was paused.
+A longer gap means that the sidecar was paused, or the whole host with the server. Such a pause must not look
+like a server that does not answer.
 """
 
 
@@ -32,11 +33,17 @@ class PatientRequest:
         self._path = path
         self._sent: asyncio.Task[HttpAnswer] | None = None
         self._served: bool | None = None
-        """Whether the server answered the last request. None if that is unknown, as with a closed port."""
+        """Whether the server served the last request: False after a timeout or a status of 500 or more.
+
+        None if that is unknown, as with a closed port.
+        """
         self._sent_at = 0.0
         self._unread: tuple[HttpAnswer, float] | None = None
         self._waiting = 0.0
-        """The seconds since the first request that was not served, as of the time ``_counted_at``."""
+        """For how many seconds the server has left the requests unserved, counted from the first of them.
+
+        The value was last updated at the time ``_counted_at``.
+        """
         self._counted_at = 0.0
 
     async def get(self, api: Api, now: float) -> HttpAnswer:
@@ -88,8 +95,8 @@ class PatientRequest:
             return
         error = sent.exception()
         if error is None:
-            # A status below 500 counts as served. Even a request that the server refuses has passed through
-            # its audit log, so that log does not hang.
+            # Any status below 500 counts as served, even a refusal such as 403. The server writes a refused
+            # request to its audit log too, so the answer proves that the audit log does not hang.
             self._served, self._unread = sent.result().status < 500, (sent.result(), self._sent_at)
         else:
             self._served = False if isinstance(error, NodeError) and error.reason == "timeout" else None

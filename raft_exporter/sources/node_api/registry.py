@@ -44,7 +44,10 @@ NAMES: Final = f"{', '.join(_NAMES[:-1])} or {_NAMES[-1]}"
 """The names of all systems, for messages."""
 _ANY: Final[Decoder[object]] = Decoder()
 _OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "malformed", "redirect"}
-"""The reasons for a failed request that only mean that the node runs another system."""
+"""The errors of a request for a system's detection path after which the next system is tried.
+
+They mean only that the node runs a different system. Any other error, such as a timeout, ends the detection.
+"""
 
 
 def headers_of(kind: ApiKind | None, token: Secret | None, *, basic: bool = False) -> dict[str, str]:
@@ -59,10 +62,14 @@ def headers_of(kind: ApiKind | None, token: Secret | None, *, basic: bool = Fals
 
 
 def tls_of(api: ApiConfig) -> TlsConfig:
-    """Return the TLS settings for an API: the configured ones, or else those in its system's variables.
+    """Return the TLS settings for the node's API, from the configuration or from environment variables.
 
-    The system follows from the configured kind, else from a variable with this URL, else from the port. The
-    environment variables of other systems never apply.
+    If ``api.tls`` is set, it applies. Otherwise, the variables of the node's system apply, such as
+    ``VAULT_CACERT`` for Vault. The first of these that gives a result determines the system:
+
+    1. The setting ``api.kind``.
+    2. An address variable, such as ``VAULT_ADDR``, whose value is ``api.url``.
+    3. The port of ``api.url``, such as 8200 for Vault.
     """
     if api.tls != TlsConfig() or api.url is None:
         return api.tls

@@ -88,7 +88,7 @@ class NodeSource(Poller):
         self._take = take
         self._token_file = TokenFile(config.api.token_file)
         self._given: Secret | None = None
-        """The token from the login or the file with which the present adapter was created."""
+        """The token that the present adapter was created with, if it came from the login or a file."""
         self.adapter: Adapter | None = None
         """The adapter of the node's system. None until the system is known."""
         self.advice: dict[str, str] = {}
@@ -98,9 +98,12 @@ class NodeSource(Poller):
         self._answered = asyncio.Event()
         """Set when the server has reported its state, or that it is sealed."""
         self._slow: PatientRequest | None = None
-        """After a poll of the leader has timed out: the request that tests whether it answers at all."""
+        """A request that tests whether a leader is only slow or does not answer at all.
+
+        It is created when a poll of the leader times out, and is None again after the next successful poll.
+        """
         self._leads = False
-        """Whether the node leads, and its API shows whether it serves requests."""
+        """Whether the node led in the last successful poll, and its API can show that it serves requests."""
         self._sealed = False
         self.new_connections = NewConnections(self._url, config.api.tls.server_name)
         self.token: Secret | None = None
@@ -139,9 +142,10 @@ class NodeSource(Poller):
                 due = loop.time() + await self.new_connections.test(await self._present_context())
 
     async def _present_context(self) -> ssl.SSLContext | None:
-        """Return a TLS context from the present files, as a new client would create it.
+        """Build a TLS context from the TLS files as they are on disk, as a new client would do.
 
-        The context of the polls can be outdated, because they read the files again only after a TLS failure.
+        The context that the polls use can be outdated, because the polls read the files again only after a
+        TLS failure.
         """
         if self._context is None or not self._tls.ca_file:
             return self._context
@@ -238,7 +242,8 @@ class NodeSource(Poller):
         was_closed = self.failure == "refused"
         super()._failed(error)
         if was_closed and not error.refused and not self._sealed:
-            # The port is no longer closed, so report that the process runs again, although its API fails.
+            # The previous poll found the port closed, and this one has failed for a different reason. Report
+            # the lost status again, without ``refused``, so that the process stops counting as ended.
             self._lost()
 
     def _lost(self) -> None:

@@ -13,7 +13,10 @@ from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.http import HttpAnswer
 
 PATIENT: Final = "patient request"
-"""The name of the tasks whose requests outlast their poll. They end with the event loop."""
+"""The name of the asyncio tasks for requests that may stay open after their poll has ended.
+
+Any such task that is still running ends when the event loop stops.
+"""
 PATIENCE: Final = 10.0
 """Seconds for which a request stays open after its poll has given up on it.
 
@@ -51,9 +54,9 @@ class _Endpoint:
 class Throttle:
     """Limits the requests to a server's API, so that the sidecar does not add to an overload.
 
-    Each endpoint has at most one open request, which is not cancelled when its poll ends. After a slow answer
-    or a refusal by a rate limit, the requests pause. ``is_limited`` recognizes such a refusal, and ``inputs``
-    has the counters that the sidecar exports about its requests.
+    Each endpoint has at most one open request, which is not cancelled when its poll ends. The requests to an
+    endpoint pause after three late answers in a row, or after a refusal by a rate limit. ``is_limited``
+    recognizes such a refusal, and ``inputs`` has the counters that the sidecar exports about its requests.
     """
 
     def __init__(self, is_limited: Callable[[HttpAnswer], bool], inputs: InputCounters) -> None:
@@ -70,9 +73,13 @@ class Throttle:
     async def send(self, key: Hashable, request: _Request, *, joins: bool = False) -> HttpAnswer:
         """Send ``request`` to the endpoint ``key`` as soon as that is allowed, and return the answer.
 
-        During the pause after a status 429, return that answer again without a request. If the caller's
-        timeout ends this call, the request continues. A caller that ``joins`` accepts the answer to a request
-        that is already open.
+        If an earlier request to the endpoint is still open, wait until it ends. With ``joins``, return the
+        answer to that earlier request instead of sending a new one.
+
+        After a rate limit has refused a request, the endpoint is paused. During the pause, nothing is sent,
+        and the stored refusal (status 429) is returned.
+
+        If the caller's timeout cancels this call, the request continues in the background.
         """
         endpoint = self._endpoints.setdefault(key, _Endpoint())
         if joins and endpoint.open is not None:

@@ -133,9 +133,10 @@ _BUSY_POLLS: Final = 2
 After more timeouts, the server may have restarted or been paused, so its earlier metrics are discarded.
 """
 _LEADER_VALID: Final = 3.0
-"""Seconds for which the last known leader still applies when a request for the members has no answer.
+"""Seconds for which the last known leader is still used after a request for the members has timed out.
 
-A late answer that is older than this still gives the members, but not the leader.
+The same limit applies to an answer that arrives after its poll. If its request is older than this, the
+members in the answer are used, but the leader is not.
 """
 _MEMBERS_VALID: Final = 30.0
 """Seconds after a request for which the members in its late answer are still used."""
@@ -374,7 +375,12 @@ class VaultAdapter(Adapter):
             self.product = self.product._replace(auto_unseal=self._seal.auto_unseal)
 
     def _listed_servers(self, health: Health, leader: Leader | None) -> Servers | None:
-        """Return the configured members of a DR secondary, with the active node as their leader."""
+        """Return a substitute for the Raft configuration of a DR secondary, which does not report its own.
+
+        The substitute has the members that the sidecar knows from other sources, such as ``--peer``, and
+        marks the active node as the leader. Return None on any other cluster, or if the members or the answer
+        of ``sys/leader`` are missing.
+        """
         if not health.is_dr_secondary or leader is None or not self.situation.servers:
             return None
         active = "" if health.ha_connection_healthy is False else leader.address
@@ -399,10 +405,12 @@ class VaultAdapter(Adapter):
     def _named_leader(
         self, health: Health, servers: Servers | None, own_id: str | None, now: float
     ) -> tuple[RaftServer | None, bool]:
-        """Return the server that the Raft configuration marks as the leader, and whether there is no leader.
+        """Return the leader according to the Raft configuration, and whether there is certainly none.
 
-        The first value is None if no leader is known. The second is true only if a current answer of the API
-        marks no server as the leader.
+        - ``(server, False)``: the configuration marks this server as the leader.
+        - ``(None, True)``: an up-to-date configuration from the API marks no server as the leader.
+        - ``(None, False)``: the leader is unknown, for example because the configuration is missing or
+          outdated.
         """
         is_from_api = self._servers is not None
         if servers is None or (is_from_api and now >= self._leader_until):
@@ -455,10 +463,15 @@ class VaultAdapter(Adapter):
     def _with_forwarding(
         self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float
     ) -> _Leadership:
-        """Correct the role and the leader in ``raft`` by whether this standby can forward requests.
+        """Return the role and leader from ``raft``, corrected for a standby that can't forward requests.
 
-        If forwarding fails although there is evidence of a leader, the node is a follower that can't forward.
-        If it fails and ``raft`` can't tell who leads, the node has no leader.
+        Forwarding fails both if the cluster has no leader, and if the standby can't reach the leader with its
+        requests. So a failure has one of these results:
+
+        - If other evidence proves a leader, the node is reported as its follower, with ``cannot_forward``.
+        - If nothing proves a leader and ``raft`` does not know one either, the node is reported as
+          leaderless.
+        - Otherwise, ``raft`` is returned unchanged.
         """
         failures = self._failed.get(CONFIGURATION), self._forwarded_read.failure
         has_no_active = self._names_no_active(leader, health) or NO_ACTIVE in failures
@@ -470,8 +483,10 @@ class VaultAdapter(Adapter):
             period = self._period_with(leader, now)
             reporting = self.situation.reporting_leader
             address = period.followed_address(leader, reporting, now, has_no_active=has_no_active)
-            # A standby that answers the request for the members by itself names the leader that its own Raft
-            # follows. If it still names the active node after the time of an election, that node leads.
+            # This is a further proof of a leader. Some standbys return their own Raft configuration instead
+            # of forwarding that request. It marks the leader that the standby's Raft follows. A dead leader
+            # would lose that mark within three HeartbeatTimeouts. So if the active node is still marked after
+            # that time, it really leads.
             if raft.leader_address == leader.address and period.outlasts_election(
                 self._heartbeat_timeout, now
             ):
@@ -516,19 +531,22 @@ class VaultAdapter(Adapter):
         """
         is_active = _claims_active(health, leader) and self._leads is not False and not self._is_deposed
         if is_active and not self._was_active:
-            # The node has just become active, so request its metrics at once. As a standby, a Vault server
-            # has only redirected that request.
+            # The node has just become active, so request its metrics at once. The earlier requests got no
+            # metrics, because a Vault standby redirects them.
             self._intervals.hurry(now)
         self._was_active = is_active
         served = self._members.result(now) if is_active and api.sends(self.auth_header) else None
         return [] if served is None else [served]
 
     def _update_deposed(self, health: Health, logs: Autopilot | None) -> None:
-        """Detect a node that is still active, although its Raft term is higher than the one in which it led.
+        """Detect whether the node is deposed: it is still active, although Raft has held a later election.
 
-        Standbys report their term only to the active node. After an election, they report to the new one, so
-        their last reports here have the term in which this node led. Without such a report, use the first
-        term that the node had while it was active.
+        The node is deposed if its own term is higher than the term in which it led. That earlier term comes
+        from the standbys' last reports in the autopilot state, because standbys report only to the leader
+        that they follow. For example, n1 led in term 5, and n2 wins term 6. n1's own term becomes 6, but the
+        standbys' last reports to n1 still have term 5.
+
+        If no standby has reported a term, the first term that the node had while it was active is used.
         """
         if health.standby:
             self._is_deposed, self._active_term = False, 0
@@ -560,8 +578,8 @@ class VaultAdapter(Adapter):
         self, api: Api, health: Health, leader: Leader | None, servers: Servers | None
     ) -> None:
         """Raise NodeError if the node does not use Raft. If it never reports its members, tell ``doctor``."""
-        # A committed index proves Raft storage, because other storage has none. If Raft is only the
-        # ha_storage, the list of members proves it.
+        # A committed index proves that the node uses Raft, because other storage backends report none. A
+        # server that uses Raft only as its ha_storage is recognized by its list of members instead.
         has_index = leader is not None and leader.raft_committed_index > 0
         self._has_raft = self._has_raft or has_index or servers is not None
         if not self._has_raft and (await ask_seal_status(api)).storage_type != "raft":
@@ -614,8 +632,12 @@ class VaultAdapter(Adapter):
     async def _ask_logs(self, api: Api, health: Health) -> Autopilot | None:
         """Request the autopilot state if that is due, and return it. Otherwise, return None.
 
-        A standby's sidecar needs that state only if a log position is unknown, or if a member is a non-voter
-        or may have moved.
+        On the active node, the state is requested regularly. On a standby, it is requested only in these
+        cases:
+
+        - The log position of some online member is not reported by that member's own sidecar.
+        - The cluster has a non-voter.
+        - A member can't be reached, so it may have moved to a new address.
         """
         needs_logs = not self.situation.sees_logs and not api.backs_off
         has_nonvoters = self._servers is not None and not all(
@@ -676,8 +698,9 @@ class VaultAdapter(Adapter):
     ) -> RaftServer | None:
         """Return this node's entry in the Raft configuration, or None.
 
-        The node's id comes from its metrics. Without them, only the active node reports its address, so a
-        standby has to be found by its host.
+        The entry is found by ``own_id``, which comes from the node's metrics. Without metrics, the active
+        node is found by ``own_address``. A standby does not report its address, so it is found by the
+        configured id or by its host.
         """
         self.hints.pop("id", None)  # _find_own adds it again if it still applies
         at_address = (server.node_id for server in servers.servers if server.address == own_address)

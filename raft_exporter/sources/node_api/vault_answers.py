@@ -45,9 +45,10 @@ the exact numbers.
 _REPORT_INTERVAL: Final = 5.0
 """Seconds between two reports of a follower to the leader about its log."""
 _MISSING: Final = 2 * _REPORT_INTERVAL
-"""Seconds without a report from a follower after which its log index counts as standing still.
+"""Seconds without a report from a follower after which the follower counts as having stopped reporting.
 
-For example, a former leader whose disk is full answers heartbeats, but sends no reports.
+Its last reported log index then counts as its present one. For example, a former leader whose disk is full
+still answers heartbeats, but sends no reports.
 """
 
 _NO_UPGRADE: Final = {"", "idle", "disabled"}
@@ -295,7 +296,10 @@ async def ask_any_health(api: Api) -> Health:
 
 
 def with_raft(health: Health) -> Health:
-    """Return the health of a server whose Raft runs. Otherwise, raise a NodeError with the reason."""
+    """Return ``health`` unchanged if it shows that the server's Raft runs.
+
+    Raise NodeError if the server is not initialized, was removed from the cluster, or is sealed.
+    """
     if not health.initialized:
         raise NodeError("not_initialized", NOT_JOINED)
     if health.removed_from_cluster:
@@ -372,11 +376,16 @@ async def ask_seal_status(api: Api) -> SealStatus:
 
 
 async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tuple[tuple[str, str], ...]:
-    """Return the id and the new address of each member that runs at a different address from its Raft one.
+    """Return the id and the new address of each member that has moved away from its Raft address.
 
-    ``sys/ha-status`` has the addresses and host names, but no ids. A member has moved if it is ``running``,
-    although no server advertises its Raft address. If there is one such member and one new address, they
-    belong together. Otherwise, the member's id must be the host name.
+    ``sys/ha-status`` lists the address that each server advertises, with its host name but without its id. So
+    the new addresses have to be matched to the members:
+
+    - An advertised address is new if the Raft configuration does not have it.
+    - A member has moved if it is ``running``, but no server advertises its Raft address.
+
+    If exactly one member has moved and exactly one address is new, they belong together. Otherwise, a new
+    address is matched only if its host name equals the id of a member that has moved.
     """
     nodes = (await read(api, HA_STATUS, _HA_STATUS)).nodes
     advertised = {node.cluster_address.removeprefix("https://"): node.hostname for node in nodes}
@@ -402,11 +411,13 @@ async def ask_moved(api: Api, servers: Servers, running: Collection[str]) -> tup
 
 
 def read_metrics(body: bytes) -> Metrics:
-    """Parse a scrape. Invalid numbers are ignored, and so are terms if there is more than one node id.
+    """Parse the Prometheus metrics of a server, and skip invalid numbers.
 
-    The label ``cluster`` changes when a node becomes active or standby, so a gauge can occur twice, with an
-    old and a new value. A term only increases, so the highest term is the latest. ``fsm_pending`` is used
-    only if both values are equal.
+    The node id, the term and ``fsm_pending`` are returned only if their gauges name exactly one node id.
+
+    A gauge can occur twice, with an old and a new value, because its label ``cluster`` changes when the node
+    becomes active or standby. Of two terms, the higher one is used, because a term only increases. Of two
+    different values of ``fsm_pending``, neither is used.
     """
     terms: list[int] = []
     pending: list[int] = []
@@ -446,11 +457,16 @@ class StateEntries:
         self._last: Role | None = None
 
     def last(self, entered: Mapping[Role, int]) -> Role | None:
-        """Return the role that the node entered last, given the present counters. None if that is unknown.
+        """Return the role that the node entered last, or None if that is unknown.
 
-        The result is the role of the only counter that exists, or of the only one that has increased. If a
-        counter has decreased or is missing, the process has restarted, or the oldest metrics have expired. If
-        all have expired, the role is unchanged.
+        ``entered`` counts how often the node has entered each role. It is compared with the previous call:
+
+        - If exactly one counter has increased, the node has that role.
+        - If several have increased, the role is unknown. The exception is a follower that has returned from
+          each of its candidacies: it is still a follower.
+        - If a counter has decreased or disappeared, the process has restarted or old metrics have expired.
+          The role is then known only if exactly one counter exists.
+        - If no counter has changed, or all have expired, the previous result stays.
         """
         before, self._before = self._before, entered
         is_reset = any(entered.get(role, -1) < count for role, count in before.items())
@@ -472,10 +488,19 @@ class Terms:
     def __init__(self) -> None:
         self._leader = ""
         self._first = self._past = 0
-        """The first term that the node reported under the present leader, and under the previous one."""
+        """The first term that the node reported under its present leader, and under its previous leader.
+
+        ``_first`` belongs to the present leader, and ``_past`` to the previous one. A term that is not higher
+        than ``_past`` is outdated.
+        """
 
     def current(self, term: int, leader: str | None) -> int | None:
-        """Return the ``term`` that the node reports, or None if it is 0 or from before this ``leader``."""
+        """Return ``term`` if it is up to date, and None if it is outdated or 0.
+
+        ``term`` and ``leader`` are what the node reports in this poll. Suppose that it reported term 5 under
+        the leader n1, and now names n2 as the leader. An election raises the term, so 5 is outdated, and 6 is
+        not.
+        """
         if leader and leader != self._leader:
             self._leader, self._first, self._past = leader, 0, self._first or self._past
         if term <= self._past:
@@ -486,7 +511,10 @@ class Terms:
 
 
 def _is_again_follower(before: Mapping[Role, int], entered: Mapping[Role, int]) -> bool:
-    """Return whether the node has been a candidate since ``before``, and returned to follower each time."""
+    """Return whether the node has run for election, and has become a follower again after each attempt.
+
+    ``before`` and ``entered`` are the earlier and the present counts of how often it has entered each role.
+    """
     candidate, follower = (
         entered.get(role, 0) - before.get(role, 0) for role in (Role.CANDIDATE, Role.FOLLOWER)
     )

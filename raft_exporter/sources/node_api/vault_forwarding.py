@@ -40,7 +40,10 @@ If its packets are dropped, a standby holds a request for up to 30 s, and only t
 _FORGETS_LEADER: Final = 3
 """The number of HeartbeatTimeouts within which a follower stops naming a leader that sends no heartbeats."""
 _NOTICE: Final = 2.0
-"""Seconds that the leader's sidecar needs to notice a closed port, or the end of the leadership."""
+"""Seconds that the leader's sidecar needs to notice that a Raft port has closed, or its node stepped down.
+
+So its report proves a working leader only if it dates from at least this long after forwarding began to fail.
+"""
 _COMMITS: Final = 3
 """In how many polls the commit index must grow to prove that a leader works.
 
@@ -49,7 +52,10 @@ One is not enough: a leader that fails to become active commits too, but only br
 _COMMIT_VALID: Final = 3.0
 """Seconds for which the last growth of the commit index still shows that the leader works."""
 _RECENT_POLLS: Final = 3
-"""Within how many polls a follower must reach the log index that the leader has reported."""
+"""By how many polls a standby may lag behind the leader's reported log index, and still count as following.
+
+The standby's commit index is compared with the oldest of this many log indexes from the leader's sidecar.
+"""
 _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests whether a standby's redirect leads to an active node, and their timeout."""
 _NO_ACTIVE_THERE: Final = {"refused", "unreachable", "timeout", "sealed", "not_initialized", "removed"}
@@ -71,9 +77,16 @@ class ForwardedRead:
         self.failure = ""
         """``redirect`` or ``NO_ACTIVE`` if the standby did not forward the last read. Otherwise empty."""
         self.redirect_url = ""
-        """The URL to which the standby redirected the last read. ``redact_addresses`` does not hide it."""
+        """The URL to which the standby redirected the last read.
+
+        The redirect shows this URL even if the server's setting ``redact_addresses`` hides it in
+        ``sys/leader``.
+        """
         self.is_refused = False
-        """The token lacks the permission for the read. A standby can refuse it without forwarding it."""
+        """Whether the last read was refused, because the token lacks the permission for it.
+
+        A standby can refuse the read by itself, so a refusal does not prove that forwarding works.
+        """
         self._sent: asyncio.Task[None] | None = None
         self._hangs = False
 
@@ -123,10 +136,16 @@ class FailedForwarding:
     def followed_address(
         self, active: Leader, reporting: ReportingLeader | None, now: float, *, has_no_active: bool
     ) -> str:
-        """Add the evidence of one poll, and return the address of the standby's leader. Empty without proof.
+        """Return the address of the leader that this standby follows, or an empty string if none is proven.
 
-        The proof is a report of the leader's sidecar, or a commit index that keeps growing. If the standby
-        ``has_no_active`` node, commits prove nothing, because leaders that never become active commit too.
+        Call this once per poll. ``active`` is the standby's answer to ``sys/leader``, and ``reporting`` is
+        what the leader's sidecar reports. Either of two facts proves a leader:
+
+        - The report of the leader's sidecar confirms it (:meth:`_is_confirmed_by`).
+        - The standby's commit index keeps growing.
+
+        ``has_no_active`` means that the standby knows no active node. Only the report counts in that case,
+        because a leader that never becomes active commits entries too.
         """
         if active.raft_committed_index > self._commit_index:
             self._commit_index, self._committed_at = active.raft_committed_index, now
@@ -140,16 +159,18 @@ class FailedForwarding:
         return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
 
     def outlasts_election(self, heartbeat_timeout: float, now: float) -> bool:
-        """Return whether forwarding has failed for too long for a dead leader to explain it.
+        """Return whether forwarding has been failing for at least three HeartbeatTimeouts.
 
-        If the leader had died when the failure began, the standby's Raft would have stopped naming it by now.
+        Within that time, a follower stops naming a leader that has died. So if the standby's Raft still names
+        the leader, a dead leader is not the reason why forwarding began to fail.
         """
         return now - self._began >= _FORGETS_LEADER * heartbeat_timeout
 
     def redirect_fails(self, api: Api, url: str, now: float) -> bool:
-        """Return whether the redirect to ``url`` led to no active node when it was last tested.
+        """Test whether ``url``, to which the standby redirects its clients, leads to an active node.
 
-        The test runs in the background, and sends no token.
+        Return True if the last finished test found no active node there. The test runs in the background, at
+        most every 5 s, and sends no token.
         """
         is_due = now - self._tested_at >= _REDIRECT_PAUSE and (self._test is None or self._test.done())
         if is_due and url and (there := api.at(url, _REDIRECT_PAUSE)):
@@ -163,10 +184,14 @@ class FailedForwarding:
             self._redirect_fails = error.reason in _NO_ACTIVE_THERE
 
     def _is_confirmed_by(self, reporting: ReportingLeader, now: float) -> bool:
-        """Return whether the leader's report proves that this standby follows it, even in an idle cluster.
+        """Return whether the report of the leader's sidecar proves that this standby follows that leader.
 
-        The report must be about the active node and from after the failure began. This node must also have
-        reached the leader's log index from a few polls ago.
+        This proof works even in an idle cluster, whose commit index does not grow. It has three conditions:
+
+        - The reporting leader is the node that this standby names as active. This condition is skipped if the
+          standby's answer has no member's address.
+        - The report dates from at least ``_NOTICE`` seconds after forwarding began to fail.
+        - This standby's commit index has reached the log index that the leader reported a few polls ago.
         """
         return (
             (self.active_address == reporting.address or not self._names_member)

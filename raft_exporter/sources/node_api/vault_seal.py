@@ -22,15 +22,16 @@ _BACKEND_PAUSE: Final = 3
 _KIND_PAUSE: Final = 30 * FULL_POLL_EVERY
 """Polls between two requests for the seal's type, which changes only with a migration."""
 GAUGE_PAUSE: Final = 7
-"""Polls between two requests for the metrics, while only a gauge there shows the seal's health.
+"""Polls between two requests for the metrics, on a server that reports its seal's health only in a gauge.
 
-The server sets that gauge every 60 s. That interval is not a multiple of this pause, so the requests do not
-always fall at the same point of that cycle.
+The server sets that gauge every 60 s. 60 is not a multiple of 7, so the requests come at varying times after
+the server has set the gauge, instead of always at the same time.
 """
 _FAILURE_VALID: Final = 660
-"""For how many polls a failed test of the seal counts without a newer result.
+"""The number of polls for which the seal counts as failing after a failed test, if no newer result arrives.
 
-This is just over ten minutes, after which a new active server has run its first test.
+This is about eleven minutes. A server that has just become active runs its first test of the seal within ten
+minutes, so a newer result arrives in time.
 """
 _NO_RESULT: Final = OptionalHint(
     "the server has not reported a test of its seal yet, so seal_failing can't fire. If this lasts for ten "
@@ -59,7 +60,10 @@ class Seal:
         """The number of polls for which the last failed test still counts."""
         self._wait = 0
         self._has_backend_status = True
-        """Whether the server has ``sys/seal-backend-status``, like Vault since 1.15. OpenBao has a gauge."""
+        """Whether the server is assumed to have the endpoint ``sys/seal-backend-status``.
+
+        Vault has it since 1.15. OpenBao reports the seal's health in a gauge of its metrics instead.
+        """
         self._had_gauge = False
 
     @property

@@ -36,7 +36,10 @@ _RETRY: Final = 15.0
 """Seconds until the next attempt after a failed renewal or login."""
 _SOON: Final = 3 * 86400.0
 _SHARE: Final = 0.1
-"""A token expires soon if less than ``_SHARE`` of its lifetime is left, and less than ``_SOON`` seconds."""
+"""The two limits for a token that expires soon: its remaining time must be below both.
+
+``_SOON`` is in seconds, and ``_SHARE`` is a share of the token's lifetime.
+"""
 _MAX_ERROR: Final = 300
 _DR_SECONDARY: Final = b"path disabled in replication DR secondary mode"
 _REFUSED: Final = frozenset({400, 401, 403, 404})
@@ -147,8 +150,9 @@ class TokenKeeper:
         if renewed.status == HTTPStatus.OK:
             knows_lifetime = self._lifetime > 0
             self._note(decode(_RENEW, renewed, _GRANTED).auth.lease_duration)
-            # Near a token's maximum TTL, a renewal returns less than the token's full lifetime. So the
-            # lifetime is read once with the lookup below.
+            # After the first renewal, go on to the lookup, which returns the token's full lifetime. The
+            # renewal does not show it reliably, because it grants less time when the token is near its
+            # maximum TTL.
             if knows_lifetime:
                 return
         found = await api.get(_LOOKUP)
@@ -179,9 +183,11 @@ class TokenKeeper:
         self._note(auth.lease_duration)
 
     def _note(self, ttl: float, lifetime: float = 0.0) -> None:
-        """Record that the token expires in ``ttl`` seconds (0: never), and renew it after half of that time.
+        """Record that the token expires in ``ttl`` seconds, and schedule its renewal for half of that time.
 
-        Near its maximum TTL, each renewal of a token adds less time. So the longest known lifetime is kept.
+        A ``ttl`` of 0 means that the token never expires. The token's lifetime is the highest ``ttl`` or
+        ``lifetime`` seen so far, because renewals grant less and less time as the token nears its maximum
+        TTL.
         """
         now = asyncio.get_running_loop().time()
         self._lifetime = max(self._lifetime, ttl, lifetime)

@@ -62,9 +62,10 @@ files.
 _RATE_LIMIT: Final = re.compile(r"rate limit", re.IGNORECASE)
 _TOKEN: Final = re.compile(r"permission denied|ACL (token )?(not found|expired)", re.IGNORECASE)
 _BY_DESIGN: Final = re.compile(r"must be running version|DR secondary")
-"""Three patterns for refusals that are no outage: a rate limit, a bad token, and an unsupported request.
+"""Patterns for the errors of a rate limit, a bad token, and a request that the server does not support.
 
-Some versions send these with a status of 500 or more, which otherwise means that the write failed.
+None of these errors is an outage. They are recognized by their text, because some server versions send them
+with a status of 500 or more, which would count as a failed write.
 """
 
 _TURN_OFF: Final = "remove node.api.write_probe"
@@ -164,8 +165,10 @@ class WriteProbe:
             took = self._now() - began
             if answer.result is WriteResult.WORKED:
                 patience = FAILED_AFTER
-                # Keep the probe's original rhythm. Otherwise, the end of a pause would align the probes of
-                # all sidecars.
+                # Subtract the time that the probe took, modulo the interval, so that the probes stay on their
+                # original schedule. Suppose that the cluster stalls, and then answers the probes of all
+                # sidecars at once. If each sidecar slept for a full interval, they would all probe at the
+                # same moment from then on.
                 await asyncio.sleep(INTERVAL - took % INTERVAL)
                 continue
             if took >= patience:
@@ -184,11 +187,13 @@ class WriteProbe:
         connect: Callable[[float], Awaitable[Api]],
         patience: float,
     ) -> Answer:
-        """Send one probe, wait up to ``patience`` seconds, and record its result.
+        """Send one probe to the target ``used``, wait up to ``patience`` seconds, and record its result.
 
-        In a lasting hang, the caller raises ``patience``, so the open probe succeeds as soon as the server
-        works again. But a probe that was forwarded to a dead leader never gets an answer. So a new leader
-        ends the wait, after at least 5 s.
+        While the server hangs, the caller increases ``patience``. A probe then stays open for longer, and
+        succeeds as soon as the server works again.
+
+        A probe that was forwarded to a dead leader never gets an answer, however long it waits. So the wait
+        also ends when ``target()`` returns a new leader or a new token, once the probe has been open for 5 s.
         """
         began = self._now()
         self.log.sent(began)
@@ -221,8 +226,8 @@ class WriteProbe:
 async def _send(target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
-        # This timeout is only a safeguard. The caller ends the request earlier, by a clock that stands still
-        # while the sidecar is paused.
+        # This timeout is only a safeguard: ``WriteProbe._probe`` cancels the request earlier. That method
+        # measures the wait with a clock that stands still while the sidecar is paused.
         api = await connect(2 * _LONGEST_WAIT)
         return judged(request, await api.send(request.method, request.path, request.body), target.token)
     except NodeError as error:
@@ -236,10 +241,13 @@ def _is_new(target: ProbeTarget, used: ProbeTarget) -> bool:
 
 
 def _pause(result: WriteResult, repeated: int) -> float:
-    """Return the seconds from the start of a probe that has not worked to the start of the next one.
+    """Return the seconds from the start of an unsuccessful probe to the start of the next one.
 
-    ``repeated`` is the number of probes in a row with this result. After refusals, the pauses are 5, 5, 5, 10
-    and 20 s, and so on. The first ones are short, because a server that has just become the leader refuses a
+    ``repeated`` is the number of probes in a row with this ``result``. A failed probe is repeated after 1 s
+    for the first 60 times, and then at the usual interval.
+
+    After the result "can't tell", such as a refused token, the pauses are 5, 5, 5, 10 and 20 s, and keep
+    doubling up to 300 s. The first ones are short, because a server that has just become the leader refuses a
     valid token for some seconds.
     """
     if result is WriteResult.FAILED:

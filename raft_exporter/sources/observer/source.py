@@ -33,9 +33,10 @@ SOURCE: Final = "observer"
 _READ: Final = 65_536
 """The most bytes that are read at once, before the event loop does other work."""
 _SENDING: Final = 5.0
-"""Seconds after the connected observer's last line for which the observers of other nodes are refused.
+"""Seconds after its last line for which the connected observer still counts as sending.
 
-A working observer sends a line at least once per second.
+During that time, the observers of other nodes are refused. A working observer sends a line at least once per
+second.
 """
 _VIEW_INTERVAL: Final = 0.9
 """Seconds after which the sidecar sends the members' states to the observer again, even if unchanged."""
@@ -59,7 +60,7 @@ class _Connection:
     groups: int | None = None
     """The number of Raft groups in the observer's process. Observers up to version 0.4.0 do not send it."""
     has_main_loop: bool = False
-    """Whether the observer has ever sent a sign of the main loop on this connection."""
+    """Whether the observer has ever sent proof on this connection that Raft's main loop works."""
     view: object = None
     view_at: float = NEVER
 
@@ -89,9 +90,10 @@ class ObserverSource:
             inputs.rejected[SOURCE, reason] = 0
 
     async def start(self, config: Config) -> None:
-        """Listen on the configured addresses. StartError if one is not available.
+        """Listen on the addresses in ``observer.listen``. StartError if one is not available.
 
-        The default socket is optional. It is not used if the node is monitored through its own API.
+        If neither ``observer.listen`` nor ``node.api.url`` is set, listen on the default socket. If that
+        socket is not available, only log a warning.
         """
         listen = config.observer.listen
         if listen is None and config.node.api.url is None:
@@ -142,9 +144,10 @@ class ObserverSource:
 
     @property
     def advice(self) -> Mapping[str, str]:
-        """How the connected Go service can give the health checks the data that they lack.
+        """The advice for operators whose health checks lack data, for the Go service that is connected.
 
-        The keys are the names of the needs in ``health/checks/needs.py``.
+        Each key names one kind of data, such as the members' log positions. It is the name of a ``Need`` in
+        ``health/checks/needs.py``.
         """
         if self._current is None:
             return {}
@@ -251,9 +254,11 @@ class ObserverSource:
     def _refuse_another_node(
         self, hello: stream.Introduction, new: _Connection, current: _Connection
     ) -> None:
-        """Raise StreamError if ``hello`` is from a different node, and the ``current`` one still sends.
+        """Refuse a ``new`` connection from a second node, while the ``current`` observer still sends.
 
-        The addresses are compared too, because two services or Raft groups can use the same id.
+        The refusal is a StreamError. ``hello`` is the first message of the new connection. It is from a
+        second node if its id or its address differs. The id alone is not enough, because two services or Raft
+        groups can use the same id.
         """
         own = current.hello
         if own is None or self._now() - current.heard_at >= _SENDING:
@@ -296,8 +301,9 @@ class ObserverSource:
         if sign := stream.main_loop(message):
             connection.has_main_loop = True
             sign = replace(sign, forgeable=connection.forgeable)
-        # An observer up to version 0.4.0 shows a hung main loop only by omitting its proof that the loop has
-        # worked. So its messages without that proof count as telemetry too.
+        # Observers up to version 0.4.0, which do not send ``groups``, have no field for a hung main loop.
+        # During a hang, their messages just lack the proof that the loop has worked. So pass such a message
+        # on too: telemetry that keeps arriving without that proof is what shows the hang.
         if sign or (connection.has_main_loop and message.groups is None):
             self._take(TelemetryHeard(age=message.age_ms / 1000, main_loop=sign))
 

@@ -178,20 +178,22 @@ def status(message: Stats) -> NodeStatus:
         found,
         installing_snapshot=message.installing_snapshot,
         age=message.age_ms / 1000,
-        # With several Raft groups, the observer's sink drops the heartbeats that could be another group's. So
-        # this status promises heartbeats only with a single group.
+        # ``heartbeats`` says that the observer reports every answered heartbeat. That is true only if the
+        # process has one Raft group. With several, the observer drops each heartbeat that could belong to
+        # another group.
         heartbeats=(message.groups or 1) == 1,
-        # Raft counts an entry as applied as soon as the FSM call begins. The sidecar counts a call that is
-        # still running as one more pending batch.
+        # Raft counts an entry as applied as soon as the call to the state machine (FSM) begins, so its
+        # statistics do not show a call that hangs. Count a running call as one more pending batch.
         fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
         applying_for=message.applying_ms / 1000,
     )
 
 
 def main_loop(message: Stats) -> MainLoopWorked | None:
-    """Return the last sign of the main loop in a ``stats`` message, or None.
+    """Return when Raft's main loop last worked according to a ``stats`` message, or None if it does not say.
 
-    Observers up to version 0.4.0 send only the timer of the main thread, which can belong to any Raft group.
+    Observers up to version 0.4.0 do not send that time. For them, a new sample of the main thread's timer is
+    the proof. That sample can come from any Raft group in the process, so the result has ``any_group``.
     """
     age = message.age_ms / 1000
     if message.main_loop_age_ms is not None:

@@ -152,9 +152,12 @@ class Prober(ABC, Generic[R]):
         """Handle a timeout of the request, which stays open. By default, do nothing."""
 
     def _is_silent_port(self) -> bool:
-        """Return whether the port would only reject a request, as a port that requires TLS does.
+        """Return whether to skip the request on a new connection, because the server would only reject it.
 
-        The prober then only opens and half-closes a connection, to see whether a process runs there.
+        That is so if the port requires TLS and ``probe.tls`` is not set. It is also so if the port has never
+        answered and has closed three connections in a row. Such a port still gets one request per minute.
+
+        Without a request, the prober only half-closes the connection, to see whether a process runs there.
         """
         is_recent = self.clock.now() - self._asked_at < _SILENT_PORT_INTERVAL
         return self.lacks_tls or (is_recent and self._unanswered >= _LOGGED_AFTER and not self._ever_answered)

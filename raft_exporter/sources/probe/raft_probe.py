@@ -153,15 +153,21 @@ class RaftProber(Prober[Reply]):
         self._any_id = _is_address(peer, address)
         self._opened_at = 0.0
         self.only_touches = False
-        """Whether the prober resets each new connection before the server accepts it.
+        """Whether the prober tests only that the port is open, without letting the server see the connection.
 
-        Such a probe tests only that the port is open. This mode is used with ``lacks_tls``, if the server
-        would log each connection that ends without a request.
+        The prober then resets each new connection before the server accepts it. This mode is for a port that
+        requires TLS while ``probe.tls`` is not set (``lacks_tls``), on a server that would log each
+        connection that ends without a request. The mode is used only while the member's own sidecar shows
+        that its process runs.
         """
         self.may_be_shared = False
-        """The port may also serve another protocol, such as HTTP, whose server would wait for more bytes."""
+        """Whether the port may serve another protocol than Raft, such as HTTP.
+
+        An HTTP server would leave the probe unanswered and wait for more bytes, which looks like a hung main
+        loop.
+        """
         self.is_ignored = False
-        """Other evidence shows that the member's main loop works, although the open probe has no answer."""
+        """Whether the port ignores the open probe, although other evidence shows a working main loop."""
 
     async def _open(self, timing: Timing) -> RaftConnection:
         self._opened_at = time.monotonic()
@@ -174,14 +180,15 @@ class RaftProber(Prober[Reply]):
             connection.knock()
 
     def _keep_waiting(self, connection: Channel[Reply]) -> None:
-        """After a timeout, half-close the connection if the port may be shared and has never answered.
+        """After a timeout, test whether the silent port belongs to a server other than Raft.
 
-        Raft still answers the open request. Most other servers close the connection, which shows that the
-        silence was not a hung main loop.
+        The test runs only if the port may serve another protocol, and has never answered a probe. It
+        half-closes the connection. Raft can still answer the open request after that. Most other servers
+        close the connection, which shows that the silence was not a hung main loop.
         """
         if self.is_ignored:
-            # The port ignores the probe although the member works, so it has stopped speaking Raft's
-            # protocol. Its earlier answers do not count.
+            # The member's main loop works, and yet its port does not answer. So the port has probably changed
+            # to another protocol. Forget that it has answered before, so that the test below runs.
             self._ever_answered = False
         if self.may_be_shared and not self._ever_answered and isinstance(connection, Connection):
             connection.end_input()

@@ -28,10 +28,11 @@ from raft_exporter.sources.probe.tls_probe import TlsProber
 _log = logging.getLogger(__name__)
 
 _SELF_REPORT_VALID: Final = 2.5
-"""For how long a log index from a member's own sidecar proves that the member's process runs.
+"""The maximum age of a member's self-reported log index that still proves that its process runs.
 
-The value is a multiple of T, which is the HeartbeatTimeout, limited to between 0.3 and 1 s. That sidecar
-takes up to T to read the index, and this one takes up to T more to fetch the report.
+The index comes from the member's own sidecar. The value is a multiple of T, which is the HeartbeatTimeout,
+limited to between 0.3 and 1 s. That sidecar takes up to T to read the index, and this one takes up to T more
+to fetch the report.
 """
 
 _Protocols: TypeAlias = Mapping[ProbePort, PortProtocol]
@@ -171,7 +172,8 @@ class ProbeSource:
     def _timing(self) -> Timing:
         probe, unit = self._config.probe, self._state.thresholds.unit
         if probe.interval is None and self._state.is_large:
-            # Probe half as often, because the cost grows with the square of the cluster's size.
+            # In a large cluster, probe less often than the default of T/2. Each sidecar probes each member,
+            # so the number of probes grows with the square of the cluster's size.
             return Timing.of(unit, unit, probe.timeout or unit / 2)
         return Timing.of(unit, probe.interval, probe.timeout)
 

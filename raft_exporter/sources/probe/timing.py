@@ -11,7 +11,10 @@ from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.sources.member_tasks import MAX_INTERVALS, next_request_at
 
 _GONE_FOR: Final = 4
-"""For how many probe intervals a member must fail for its next answer to count as a return."""
+"""The number of probe intervals for which a member must have failed to count as having been away.
+
+When such a member answers again, it is probed more often for a while (``_RETURN_TAKES``).
+"""
 _RETURN_TAKES: Final = 8
 """For how many probe intervals a member is probed more often after its return."""
 _SLOW_CONNECTS: Final = 4
@@ -31,18 +34,19 @@ class Timing(Struct, frozen=True):
     While the probe stays unanswered, a further timeout is reported at this interval.
     """
     retry: float
-    """The shorter interval between probes that applies after a refusal, and after the member's return.
+    """The shorter interval between probes, used after a refused connection and after a member has returned.
 
-    A closed port is confirmed by refusals that span T/2, where T is the HeartbeatTimeout, limited to between
-    0.3 and 1 s. This interval is just over T/4, so the third refusal confirms it.
+    Let T be the HeartbeatTimeout, limited to between 0.3 and 1 s. A port counts as closed once it has refused
+    connections for T/2. This interval is just over T/4. So with T = 1 s, the refusals come at 0, 0.27 and
+    0.54 s, and the third one confirms the closed port.
     """
 
     @classmethod
     def of(cls, unit: float, interval: float | None, timeout: float | None) -> Timing:
         """Return the timing of the probes. ``unit`` is T: the HeartbeatTimeout, limited to 0.3 to 1 s.
 
-        The default interval is T/2. The maximum is T: with a longer one, results would be stale before the
-        next probe.
+        The default interval is T/2. The maximum is T/1.2, because the wait for the next probe can last 1.2
+        intervals. After a wait of more than T, the last result would be stale.
         """
         every = min(interval or unit / 2, unit / MAX_INTERVALS)
         return cls(interval=every, timeout=min(timeout or every, unit), retry=min(0.27 * unit, every))

@@ -26,9 +26,10 @@ term.
 """
 
 PING: Final = b"\x00\x81\xafProtocolVersion\x7f"
-"""A request in a protocol version that does not exist, for a node at term 0, which ``PROBE`` would disturb.
+"""The request that replaces ``PROBE`` for a node at term 0, because ``PROBE`` disturbs such a node.
 
-The main loop rejects it without any effect. The answer is only an error, without id, term or log index.
+It has a protocol version that does not exist, so the main loop rejects it without any effect. The answer is
+only an error, without id, term or log index.
 """
 
 MAX_ANSWER: Final = 4096

@@ -22,15 +22,17 @@ _LOST: Final = {check.name for check in (PEER_OFFLINE, PEER_STALLED, REPLICATION
 
 def converted(report: Report, *, api_expired: bool = False) -> Report:
     """Convert a report from a sidecar before version 0.4.0, by deriving the conclusions that it lacks."""
-    # A report from before version 0.3.0 has no assessment. With reserved=None, such a sidecar accepts the
-    # restart of any member, so that it does not block an upgrade.
+    # A report from before version 0.3.0 has no assessment, so derive one. ``reserved=None`` means that the
+    # reporting sidecar agrees to the restart of any member. Otherwise, old sidecars would block the restarts
+    # during an upgrade.
     sent = report.assessment or Assessment(leader=report.leader, voters=tuple(_voters(report)), reserved=None)
     assessment = replace(
         sent,
         signs=((report.reporter, Sign.EXPIRED),) if api_expired else (),
         leaderless=not report.has_leader and (NO_LEADER.name, "") in (*report.checks, *sent.confirming),
-        # After a restart, version 0.3.0 keeps an old problem pending for a minute. That version's pending
-        # checks count as "can't tell", so that they do not resolve that problem.
+        # After a restart, a sidecar of version 0.3.0 reports an ongoing problem as only pending for a minute.
+        # That must not look like the end of the problem. So treat each pending check as one that the sidecar
+        # can't judge.
         cant_tell=tuple(sorted({check for check, _ in sent.confirming})),
         cant_tell_members=tuple(
             voter.peer for voter in sent.voters if voter.standing == Standing.UNKNOWN and not voter.takes_part
@@ -40,9 +42,10 @@ def converted(report: Report, *, api_expired: bool = False) -> Report:
 
 
 def with_earlier_signs(assessment: Assessment, report: Report, node: Node | None) -> Assessment:
-    """Add to this sidecar's report that its server rejects the token, for sidecars of version 0.7.0.
+    """Return ``assessment`` with the sign ``rejects_token`` added, if this node's server rejects the token.
 
-    From that observation, they conclude that a server has returned without its data.
+    The sign is for sidecars of version 0.7.0. When they read it in this sidecar's report, they conclude that
+    the server has returned without its data.
     """
     if node is None or report.api_down or not node.opinion.rejects_token:
         return assessment
@@ -50,11 +53,13 @@ def with_earlier_signs(assessment: Assessment, report: Report, node: Node | None
 
 
 def _voters(report: Report) -> Iterator[ReportedVoter]:
-    """Yield whether the cluster can rely on each voter, derived from a report of an early version.
+    """Yield whether the cluster can rely on each voter, derived from a report from before version 0.3.0.
 
-    Such a report has only evidence and firing checks. A member with a firing check about its failure is lost.
-    A member that answers can confirm writes, but is rated as unknown, because the report does not show its
-    log.
+    Such a report has no conclusions, only evidence and firing checks:
+
+    - A member is lost if a check in ``_LOST`` fires for it, such as the one for an offline member.
+    - A member that has answered recently counts as taking part in writes. Its standing is still unknown,
+      because the report does not show its log position.
     """
     lost = {peer for check, peer in report.checks if check in _LOST}
     yield from (ReportedVoter(peer, Standing.LOST, Absence.FAILED) for peer in sorted(lost))

@@ -38,9 +38,9 @@ class FetchTiming(Struct, frozen=True):
     def of(cls, unit: float, interval: float | None, timeout: float | None) -> FetchTiming:
         """Return the timing of the requests. ``unit`` is T: the HeartbeatTimeout, limited to 0.3 to 1 s.
 
-        By default, the interval is T/2 and the timeout 0.8 T, but at least 0.5 s. A report is valid for 2 T.
-        So the last report stays valid even if one request times out. With 30 % packet loss, this timeout
-        leaves the fewest periods without a valid report.
+        The default interval is T/2. The default timeout is 0.8 T, but at least 0.5 s. A report is valid for 2
+        T, so the last report stays valid even if one request times out. The timeout is tuned for a link with
+        30 % packet loss, where it leaves the fewest periods without a valid report.
         """
         longest = max(0.8 * unit, 0.5)
         limit = min(timeout or longest, longest)
@@ -51,11 +51,12 @@ class FetchTiming(Struct, frozen=True):
         )
 
     def report_gap(self, *, calm: bool) -> float:
-        """Return the seconds for which this sidecar may delay its answer, to share one report among requests.
+        """Return how many seconds this sidecar may delay a request for its report.
 
-        The report that the asking sidecar already has must stay valid during the delay. So the limit is 0.4
-        request intervals, and only 0.2 if all members are online (``calm``), because the requests are then
-        further apart.
+        The delay lets it answer several requests with one report. Meanwhile, the asking sidecar relies on the
+        previous report, which must not expire. So the delay is at most 0.4 request intervals. While all
+        members are online (``calm``), the sidecars ask less often and the previous report is older, so the
+        limit is 0.2 intervals.
         """
         return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
 

@@ -3,10 +3,12 @@
 Each request is also evidence about the member's host, though not about its Raft process:
 
 - A valid report proves that the host is up.
-- An invalid response proves the same, but only if neither a secret nor TLS authenticates the sidecars. With
-  authentication, it may come from a different host that has taken over a dead member's address.
-- A refused connection always proves that the host is up. An attacker can use that only to make a dead member
-  look like a hung process, which becomes offline too.
+- An invalid response proves that the host is up only if the sidecars use neither a secret nor TLS. With
+  authentication, such a response may come from a different host that has taken over a dead member's address.
+- A refused connection proves that the host is up, with or without authentication. An attacker could forge the
+  refusal. But that only makes a dead member look like a hung process, which is reported as offline too.
+
+The last two rules apply only if the URL is known to lead to the member's host.
 """
 
 from __future__ import annotations
@@ -242,9 +244,10 @@ class ReportFetcher(FetchLoop):
 
 
 async def _unnamed_node(response: aiohttp.ClientResponse, signed: OutgoingRequest | None) -> UnnamedNode:
-    """Return what a sidecar without a report says about its node, in its response with status 503.
+    """Return the state of another sidecar's node, from that sidecar's response with status 503.
 
-    If there is a signed request (``signed``), a response without a valid proof for it is ignored.
+    A sidecar sends this status instead of a report while it does not know its node's id. If the request was
+    ``signed``, the response must have a valid HMAC. Without one, the result is ``UNKNOWN_NODE``.
     """
     body = await read_body(response, MAX_BODY) or b""
     proof = response.headers.get(HEADER, "")

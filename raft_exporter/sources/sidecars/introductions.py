@@ -24,9 +24,10 @@ from raft_exporter.runtime.this_host import is_this_host
 HEADER: Final = "Raft-Member"
 
 _VALID: Final = 15.0
-"""Seconds for which a received ``Raft-Member`` header, which names this sidecar's member, stays valid.
+"""Seconds for which a received ``Raft-Member`` header stays valid.
 
-During that time, its ``down`` and ``muted`` apply, and headers that name a different member are ignored.
+During that time, the header's flags ``down`` and ``muted`` apply, and headers that name a different member
+are ignored.
 """
 _MAX_TEXT: Final = 256
 
@@ -57,9 +58,10 @@ class Introductions:
         self._last, self._at = PresumedMember(), NEVER
 
     def take(self, header: str, now: float) -> None:
-        """Record a ``Raft-Member`` header, unless it is invalid or names a member on another host.
+        """Record a ``Raft-Member`` header, if it is valid and the member's address belongs to this host.
 
-        A header names another host if this is a new pod with the IP address that another member had.
+        The address is checked because a request can reach the wrong sidecar. For example, a new pod can get
+        the IP address that n2's pod had, and then receives the headers that are meant for n2.
         """
         fields = dict(parse_qsl(header))
         peer, name, address = texts = [fields.get(key, "") for key in ("id", "name", "address")]

@@ -48,7 +48,11 @@ class TakeOverrides(Protocol):
     """Receives the overrides of another sidecar."""
 
     def __call__(self, entries: Iterable[Override], *, fresh: bool) -> None:
-        """Merge the overrides. If they are not ``fresh``, they may be a replayed copy of old ones."""
+        """Merge another sidecar's overrides into those of this sidecar.
+
+        ``fresh`` means that the response was signed for this very request. Without that proof, the overrides
+        may be a replayed copy of old ones.
+        """
 
 
 class OtherSidecars:
@@ -126,7 +130,7 @@ class OtherSidecars:
         return encode(report, shared, token, self._state.node, muted)
 
     def with_address(self) -> Mapping[str, bool]:
-        """Return the members whose sidecar has a known address, and whether its reports are used."""
+        """Return, for each other member with a known sidecar URL, whether its reports are fetched."""
         if not self._config.enabled:
             return {}
         used = {fetcher.peer for fetcher in self._fetchers.workers()}
@@ -154,9 +158,9 @@ class OtherSidecars:
     def _places(self) -> dict[str, SidecarPlace]:
         members = {peer: member.server.address for peer, member in self._state.members.items()}
         node = self._state.node
-        # Service discovery must keep listing this sidecar at its real host, even if the Raft configuration
-        # has moved the node's id elsewhere. Otherwise, Prometheus would stop scraping the only sidecar that
-        # sees this conflict.
+        # The Raft configuration can give this node's id a different address, while the node still runs at its
+        # old one (``left_address``). Service discovery must keep listing this sidecar at the old address.
+        # Otherwise, Prometheus would stop scraping the only sidecar that sees this conflict.
         if node.id in members and node.left_address:
             members[node.id] = node.left_address
         return sidecar_places(self._config, members)
