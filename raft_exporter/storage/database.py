@@ -151,10 +151,10 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
-    """Return whether a stored list of the expected voters (roster) has only stored members.
+    """Return whether the stored list of the expected voters (roster) is up to date.
 
-    Releases before 0.5.0 update the members, but not the roster. So after a rollback, the roster can be
-    outdated.
+    It is outdated if it has a voter that is not among the stored ``members``. That can happen after a
+    rollback, because releases before 0.5.0 update the members, but not the roster.
     """
     return not members or {seat.id for seat in roster.voters} <= {member.server.id for member in members}
 
@@ -180,9 +180,9 @@ def _replace_periods(connection: sqlite3.Connection, table: str, periods: Sequen
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
     """Write ``stored`` to the database, and return how many events were deleted because of their age.
 
-    The events are appended, and everything else is replaced. Then the events that exceed ``limits`` are
-    deleted. An event's age is measured from the time of the latest event, or from the Unix time ``now`` if
-    that is earlier.
+    The events are appended, and everything else is replaced. Then the oldest events are deleted if there are
+    more than ``limits`` allows, or if they are too old. For the age of events, the present is the time of the
+    latest event, or the Unix time ``now`` if that is earlier.
     """
     with _opened(path) as connection, connection:
         connection.execute("BEGIN IMMEDIATE")

@@ -62,8 +62,8 @@ class EventRecorder:
         member = state.members.get(leader.id or "")
         if member is not None and leader.id != self._leader:
             if self._leader is not None:
-                # If this node was isolated until just before, it does not know when the cluster lost its
-                # leader.
+                # Suppose that this node noticed the missing leader just after its own isolation had ended.
+                # The cluster may have lost the leader much earlier, so the event gets no duration.
                 was_isolated = since is not None and since - state.resumed_at < state.thresholds.gone_after
                 pause = None if since is None or was_isolated else now - since
                 self._record([self._of_member(state, member, now, leads=True, leaderless_for=pause)])
@@ -86,7 +86,7 @@ class EventRecorder:
         self._record([self._of_member(state, state.members[peer], now, address=new) for peer, new in moved])
 
     def raised(self, problems: Iterable[Problem]) -> None:
-        """Record an event for each problem that has begun, as the sidecars agree."""
+        """Record an event for each new problem that the sidecars have agreed on."""
         self._record(
             [
                 self._check(EntryKind.CHECK_RAISED, problem, blocks_writes=problem.blocks_writes)
@@ -131,7 +131,10 @@ class EventRecorder:
         )
 
     def _of_member(self, state: ClusterState, member: Member, now: float, **news: Any) -> Entry:
-        """Return an event that is not a state change, such as a new leader. ``news`` has its own fields."""
+        """Return an event about a member whose state has not changed, such as its election as leader.
+
+        ``news`` are the fields of :class:`Entry` that say what has happened, such as ``leads=True``.
+        """
         peer, detected = member.server.id, member.detected
         return self._entry(
             EntryKind.STATE,

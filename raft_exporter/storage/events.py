@@ -26,12 +26,15 @@ _RENAMED: Final = {
     "host_since": "sidecar_host_since",
     "gone_at": "reported_closed_at",
 }
-"""The released names of some fields in an event's ``evidence``, with their names in ``MemberEvidence``."""
+"""Maps field names that earlier releases use in an event's ``evidence`` to those in ``MemberEvidence``.
+
+An event has each of these values under both names.
+"""
 
 _CONSTANT: Final = {"connected": False, "run_count": 0, "heartbeat_lag": 0.0, "witness_unanswered": False}
-"""Released fields of an event's ``evidence`` for which no data exists, with a fixed value for each.
+"""Fields that earlier releases have in an event's ``evidence``, but for which this sidecar has no data.
 
-They can't be null, because released clients refuse that.
+Each gets a fixed value, because the clients of those releases refuse null.
 """
 
 
@@ -82,22 +85,25 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     summary: str | None = None
     """The summary of the health check."""
     leads: bool = False
-    """The member is the new leader. The kind is ``state``, because released clients refuse unknown kinds."""
+    """Whether the event says that the member is the new leader.
+
+    Such an event has the ``kind`` ``state``, because clients of earlier releases refuse unknown kinds.
+    """
     leaderless_for: float | None = None
     """For a new leader: the seconds for which this node had no working leader before it."""
     replaced_by: str | None = None
-    """The health check that replaced a cleared one. The problem is not solved then."""
+    """For a problem that has turned into another problem instead of being solved: the new health check."""
     blocks_writes: bool | None = None
-    """For a problem that has begun: whether it blocks writes, as the sidecars agree.
+    """For a problem that has begun: whether the sidecars agree that it blocks writes.
 
-    Null if too few sidecars have the problem to tell.
+    Null if too few sidecars detect the problem to decide that.
     """
     alerted_for: float | None = None
     """For a problem that has ended: how many seconds before its end it began to alert. Null if it did not."""
     sealed: bool = False
-    """The member's server has begun to report that it is sealed. The kind is ``state``."""
+    """Whether the event says that the member's server is sealed. Such an event has the ``kind`` ``state``."""
     address: str | None = None
-    """The member's new address in the Raft configuration. The kind is ``state``."""
+    """For a member whose Raft address has changed: the new address. The event has the ``kind`` ``state``."""
 
 
 class EventLog:
@@ -113,10 +119,10 @@ class EventLog:
         return self._entries[0].id if self._entries else self._next
 
     def restore(self, entries: Iterable[Entry]) -> None:
-        """Add the stored events, oldest first.
+        """Add the events from the database, oldest first.
 
-        If the database was loaded late, and there are new events already, the stored events are not added.
-        The ids of further events then only continue after the stored ids.
+        If the database was loaded late, this log can already have new events. The stored events are then left
+        out. In both cases, the next event gets a higher id than all stored ones.
         """
         late = bool(self._entries)
         for entry in entries:

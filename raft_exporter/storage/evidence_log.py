@@ -180,8 +180,8 @@ class EvidenceLog:
     def _snapshot(self, at: float) -> Iterator[Record]:
         """Return the records with which a replay can begin at the time ``at``.
 
-        These records create a cluster state like the present one. The members in that state start with the
-        states that they would have after a restart of the sidecar.
+        These records create a cluster state like the present one, but not an exact copy. The members' states
+        are restored in the same way as after a restart of the sidecar.
         """
         node = self._state.node
         yield self._began(at)

@@ -16,9 +16,10 @@ from msgspec.structs import replace
 from raft_exporter.cluster.override import MAX_SECONDS, Override
 
 _TOMBSTONE_SECONDS: Final = MAX_SECONDS + 86400.0
-"""Seconds for which an override or a tombstone is kept after it was set.
+"""Seconds for which an override, or the record of a cleared one (tombstone), is kept after it was set.
 
-By then, each override that it replaced has expired.
+That is a day more than the longest duration of an override. So all older overrides of the same member have
+expired by then, and can't take effect again.
 """
 
 _MAX_AHEAD: Final = 86400.0
@@ -28,7 +29,8 @@ _STEP: Final = 1.0
 _JUST_SET: Final = 60.0
 """The age in seconds up to which an override counts as just set.
 
-Only such an override can replace an active one whose ``set_at`` is far in the future.
+This matters if a member's active override comes from a clock that is more than a day ahead. By its
+``set_at``, that override would win over all new ones. So an override that was just set replaces it anyway.
 """
 
 
@@ -44,8 +46,9 @@ class Overrides:
     def merge(self, entries: Iterable[Override], wall: float = math.inf) -> list[Override]:
         """Add overrides from another sidecar or from the database, and return those that were new.
 
-        An override from a clock that is ahead of the present time ``wall`` would last too long. So such an
-        override ends here when its intended duration has passed since ``wall``.
+        ``wall`` is the present Unix time. An override from a sidecar whose clock is ahead would last too long
+        here, so it is limited to its intended duration. For example, an override for 1 hour from a clock that
+        is 3 hours ahead ends 1 hour after ``wall``.
         """
         new: dict[str, Override] = {}
         for each in entries:
@@ -59,8 +62,12 @@ class Overrides:
     def advance(self, wall: float, monotonic: float, node: str) -> None:
         """Mark the overrides that have ended, and correct the others if the Unix time ``wall`` has jumped.
 
-        A jump backwards extends no override. A jump forwards does not shorten a maintenance that was started
-        at this ``node``, because its operator relies on the reservation.
+        If the clock jumps back by an hour, the end of each override moves back by an hour too, so that its
+        remaining time stays the same. If the clock jumps ahead, most overrides keep their end, and so expire
+        sooner. Two kinds keep their remaining time instead:
+
+        - A maintenance that was started at this ``node``, because its operator relies on the reservation.
+        - An override whose end this sidecar has already corrected for a wrong clock.
         """
         offset = wall - monotonic
         step = 0.0 if self._offset is None else offset - self._offset
@@ -86,7 +93,10 @@ class Overrides:
         return max(wall, present.set_at + 0.001)
 
     def active(self, wall: float) -> dict[str, Override]:
-        """Return the active overrides at the Unix time ``wall`` by member, as they apply here."""
+        """Return the overrides that are active at the Unix time ``wall``, by the member's id.
+
+        Each ``expires_at`` is the override's end by the clock of this sidecar.
+        """
         return {peer: as_it_applies(each) for peer, each in self._entries.items() if each.is_active(wall)}
 
     def entries(self) -> tuple[Override, ...]:
@@ -116,8 +126,9 @@ def as_it_applies(override: Override) -> Override:
 def _replaces(new: Override, present: Override, wall: float) -> bool:
     """Return whether the override ``new`` wins over the ``present`` one of the same member."""
     if present.set_at > wall + _MAX_AHEAD >= new.set_at:
-        # The member's present override was set so far in the future that the other sidecars refuse it. It
-        # must not block all new overrides of this member until that time.
+        # The present override comes from a clock that is so far ahead that the other sidecars refuse it. By
+        # its ``set_at``, it would win over every new override. So let the new one win if the present one has
+        # ended, or if the new one was just set.
         return not present.is_active(wall) or new.set_at > wall - _JUST_SET
     # Test for equality first. Otherwise, equal overrides would be ordered by ends_at, which is None.
     return new.shared != present.shared and new.shared > present.shared

@@ -89,10 +89,12 @@ class OverrideService:
     def take(self, entries: Iterable[Override], *, fresh: bool = True) -> None:
         """Merge overrides, such as those from another sidecar, and record an event for each change.
 
-        If they are not ``fresh``, they may be a replayed copy of old ones, which must not bring back an
-        override that was cleared. So such an override is accepted only in two cases: it has ended, or it was
-        set after this sidecar began to keep all tombstones, so that this sidecar would know if it had been
-        cleared.
+        If ``fresh`` is false, the overrides may be a replay of an old response. A replay must not bring back
+        an override that an operator has cleared. So each override must then meet one of two conditions:
+
+        - It has already ended.
+        - It was set after ``_complete_since``. If it had been cleared, this sidecar would still have the
+          record of that (tombstone).
         """
         self._end_expired()
         wall, expected = self._wall(), self._state.expected
@@ -115,9 +117,10 @@ class OverrideService:
     def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
         """End the overrides that have expired, and the maintenances that are over.
 
-        ``finished`` has the member and the ``set_at`` of each such maintenance. If ``members_known``, also
-        remove the overrides of servers that are not members, except for former voters that are not replaced
-        yet.
+        ``finished`` has the member's id and the ``set_at`` of each maintenance that is over.
+
+        If ``members_known``, also remove the overrides of servers that have left the cluster. A voter that
+        has left keeps its override until another voter replaces it.
         """
         self._end_expired()
         self._state.mutes.finish(finished)

@@ -34,9 +34,10 @@ _SAVE_SECONDS: Final = 300.0
 """Seconds between two writes of the database while no event occurs."""
 
 _EXTEND_SECONDS: Final = 8.0
-"""Seconds between two updates of the stored time until which the cluster's writes have worked.
+"""Seconds between two updates of the stored end of the current write period.
 
-After a power failure of all hosts, that time shows when the outage began.
+A write period is a time in which the cluster accepted writes, or in which they were blocked. If all hosts
+lose power, the stored end shows when the cluster last worked, and so when the outage began.
 """
 
 _RETRY_SECONDS: Final = 30.0
@@ -74,9 +75,10 @@ class Store:
         self.error = ""
         """Why the latest write failed, or an empty text."""
         self._offset = math.inf
-        """The offset from the event loop's time to the Unix time that is used for the age of events.
+        """The event loop's time plus this offset is the Unix time from which the age of events is measured.
 
-        It is fixed when the database is loaded, so that a clock that jumps ahead deletes no events.
+        The offset is set once, when the database is loaded. So if the system clock jumps ahead later, the
+        events do not suddenly look old enough to be deleted.
         """
         self._changed = asyncio.Event()
         self._waiting: list[asyncio.Future[bool]] = []
@@ -84,7 +86,11 @@ class Store:
         self._open = False
 
     async def open(self) -> None:
-        """Restore the content of the database. After 5 seconds, continue without it and restore it later."""
+        """Start the task that writes to the database, and wait until the stored content is restored.
+
+        The wait ends after 5 seconds. The sidecar then starts without the stored content, and the task
+        restores it as soon as the database can be read.
+        """
         if self._config.path is not None:
             self._tasks.start("database", partial(self._run, Path(self._config.path)))
             self._open = True
@@ -106,7 +112,7 @@ class Store:
         return saved.done() and saved.result()
 
     async def close(self) -> None:
-        """Write everything, if that is possible within a second."""
+        """Write the state and the pending events a last time. Wait less than a second for the disk."""
         if self._open:
             if not await self.save(_CLOSE_TIMEOUT):
                 event(_log, logging.WARNING, "state not saved", path=self._config.path)
@@ -122,9 +128,10 @@ class Store:
                 each.set_result(saved)
 
     async def _until_due(self, path: Path) -> None:
-        """Wait until everything has to be written to the database again.
+        """Wait until the next full write of the database is due.
 
-        Meanwhile, keep the stored end of the last period of working or blocked writes up to date.
+        During the wait, regularly store the new end of the current write period. That is the period in which
+        the cluster has been accepting writes, or in which they have been blocked.
         """
         loop = asyncio.get_running_loop()
         due = loop.time() + (_RETRY_SECONDS if self.error else _SAVE_SECONDS)
@@ -136,9 +143,10 @@ class Store:
                 return
 
     async def _extend_writes(self, path: Path) -> bool:
-        """Store the new end of the last period of working or blocked writes.
+        """Store the new end of the current period in which the cluster accepts writes, or blocks them.
 
-        Return False if everything has to be written to the database instead.
+        Return False if this small update is not enough, because a new period has begun or the update has
+        failed. The caller then does a full write of the database.
         """
         if self.error:
             return True
@@ -178,7 +186,8 @@ class Store:
             # Load the database before the first write, which would otherwise delete the stored overrides.
             stored, unreadable = await asyncio.to_thread(database.load, path, MAX_EVENTS)
             self._loaded = True
-            # Events age only while the sidecar runs, so that a clock that jumps ahead deletes none.
+            # Measure the age of events with a clock that continues from the last stored time. If the system
+            # clock is wrongly far ahead at this start, the events are then not deleted as too old.
             stopped_at = max([stored.memory_at, *(each.at for each in stored.events[-1:])]) or math.inf
             self._offset = min(self._wall(), stopped_at) - loop.time()
             if unreadable:

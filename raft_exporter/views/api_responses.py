@@ -62,7 +62,10 @@ class WritePeriods(Struct, frozen=True):
 
     periods: tuple[WritePeriod, ...]
     measured: tuple[WritePeriod, ...] = ()
-    """The periods that the observer of a Go service, or the write probes, have measured more exactly."""
+    """Periods of working or blocked writes that were measured directly, and are more exact than ``periods``.
+
+    They come from the write probes, or from the observer that is embedded in a Go service.
+    """
 
 
 class Uptime(Struct, frozen=True):

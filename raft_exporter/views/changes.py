@@ -40,8 +40,8 @@ def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
 def latest(found: Iterable[Change], limit: int) -> list[Change]:
     """Return at most ``limit`` changes. A repeated change appears once, with its last time and its count.
 
-    If there are more than ``limit``, the faults are kept, and the newest other changes fill the remaining
-    places.
+    If there are too many changes, faults such as a full disk take precedence over other changes, and newer
+    changes over older ones.
     """
     ordered = sorted(found)
     counts = Counter(each.text for each in ordered)

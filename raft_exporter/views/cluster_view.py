@@ -86,7 +86,10 @@ class QuorumView(Struct, frozen=True):
     configuration_index: int | None
     voters_unknown: int | None = None
     lost: bool = False
-    """Whether the majority is lost, even if all voters in an unknown state work."""
+    """Whether the cluster has certainly lost its majority.
+
+    True only if too few voters would remain even if all voters in an unknown state turned out to work.
+    """
     expected_voters: int | None = None
     """How many voters the cluster should have. Null if that is unknown."""
 
@@ -170,7 +173,10 @@ class MemberView(Struct, frozen=True):
     abandoned: bool = False
     """Whether the cluster was recovered without this member. It must then never run with its old data."""
     raft_id: str = ""
-    """The member's real server id, if ``id`` is only its address, and its Raft port has named the id."""
+    """The server id that the member's Raft port gave in its answer to a probe.
+
+    It is set only for a member that is known by its address alone, so that ``id`` is that address.
+    """
     process_runs: bool | None = None
     """Whether the member's process runs, according to the sidecar on its host. Null if that is unknown."""
     server_version: str = ""
@@ -231,7 +237,10 @@ class CheckView(Struct, frozen=True):
     effect: str = ""
     ends_in_seconds: float = 0.0
     part_of: str = ""
-    """The check that notifies in place of this one, because this one is its consequence or milder form."""
+    """The name of another check whose problem includes this one, and which notifies in its place.
+
+    This problem is then a consequence or a milder form of the other problem. Empty if there is none.
+    """
     incident: str = ""
     """A key that all current problems of one incident share. Empty for a solved problem."""
     title: str = ""
@@ -241,13 +250,18 @@ class CheckView(Struct, frozen=True):
     unverified: bool = False
     """Whether no sidecar can tell if the problem has ended. Its alert then keeps firing."""
     notifies_in_seconds: float = 0.0
-    """What is left of ``cluster.restart_time``. The problem notifies if its members are not back by then."""
+    """Seconds for which the notification is still delayed, because the members may only be restarting.
+
+    This is the rest of ``cluster.restart_time``. The problem notifies if its members are not back by then.
+    """
     alerted_seconds: float | None = None
     """The time since the problem began to alert. Null if it has not."""
     fold: str = ""
-    """How a list shows the problem. Empty if it is the one that stands for its incident.
+    """Whether a list of problems merges this problem into the entry of another one of the same incident.
 
-    Otherwise, ``related`` if it adds information to that problem, or ``repeated`` if it adds nothing.
+    - Empty: this is the incident's most urgent problem, and has an entry of its own.
+    - ``related``: this problem adds information, so the entry of the most urgent problem mentions it.
+    - ``repeated``: this problem adds nothing, so the list omits it.
     """
 
 
@@ -285,7 +299,10 @@ class HealthView(Struct, frozen=True):
     writes: bool | None = None
     blind: tuple[BlindSpot, ...] = ()
     unknown_check: str = ""
-    """The listed check whose summary has the same content as ``unknown``, if there is one."""
+    """The name of a check whose problem already says why the status is unknown, or an empty text.
+
+    If it is set, a list of problems omits the text in the field ``unknown``, which would say the same.
+    """
     leader: str | None = None
     """The id of the leader of the cluster, even if the node of this sidecar does not know it."""
     has_leader: bool | None = None
@@ -293,7 +310,11 @@ class HealthView(Struct, frozen=True):
     alone: bool = False
     """Whether this sidecar finds no working majority, but too few other sidecars report to confirm that."""
     headline: str = ""
-    """``status``, except that ``ok`` becomes ``confirming`` or ``muted`` if there is such a problem."""
+    """The ``status``, with a more precise word in place of ``ok`` if there are problems.
+
+    That word is ``confirming`` if a problem is not muted and waits to be confirmed. Otherwise, it is
+    ``muted`` if a problem is muted.
+    """
     effect: str = ""
     """What all problems together mean for the cluster, in one word.
 
@@ -302,11 +323,12 @@ class HealthView(Struct, frozen=True):
     suspected: CheckView | None = None
     """The outage that this sidecar suspects, but that too few other sidecars confirm. Null if none.
 
-    Lists show it first, in place of the text ``unknown`` and of ``node_isolated``. It changes neither
-    ``status`` nor ``effect``.
+    A list of problems shows this outage before the other problems. The list then omits the problem
+    ``node_isolated``, and the text in the field ``unknown``. A suspected outage changes neither ``status``
+    nor ``effect``.
     """
     failed_writes: FailedWrites | None = None
-    """Since when the write probes fail through most servers, or through a lone sidecar's own server."""
+    """Since when the write probes fail, and through which servers. Null if they prove no failure."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -330,7 +352,12 @@ class ClusterView(Struct, frozen=True):
 
     @property
     def leadership(self) -> tuple[str | None, bool | None]:
-        """The leader's id, and whether there is one: as the sidecars agree, or else as the node reports."""
+        """The leader's id, and whether the cluster has a leader.
+
+        Both usually come from ``health``, which has what the sidecars agree on. If the sidecars can't tell
+        whether there is a leader, both come from this node's own status. A sidecar that finds no working
+        majority (``health.alone``) always uses ``health``.
+        """
         source = self.node if self.health.has_leader is None and not self.health.alone else self.health
         return source.leader, source.has_leader
 
@@ -432,8 +459,8 @@ def _health_view(
             text=problem.text,
             unverified=problem.phase is Phase.UNVERIFIED,
             notifies_in_seconds=problem.waits_for,
-            # A problem that returns while its alert still fires is younger than that alert. Never report more
-            # than the problem's age.
+            # If a problem ends and returns while its alert keeps firing, the alert is older than the problem.
+            # So limit the alert's age to the problem's age.
             alerted_seconds=alerted and min(alerted, since),
             fold=folds.get(problem.key, ""),
         )
@@ -498,11 +525,10 @@ def _with_contacts(problem: Problem, state: ClusterState, now: float) -> Problem
 
 
 def setting_for(need: Need, state: ClusterState, advice: Mapping[str, str]) -> str:
-    """Return how to give the sidecar the evidence that a check needs.
+    """Return the advice on which setting gives the sidecar a missing kind of evidence (``need``).
 
-    ``advice`` has the texts that are specific to this set-up.
-
-    Without such a text, the advice depends on whether the sidecar uses the node's API.
+    ``advice`` has texts for this particular set-up, by ``need.name``, and these take precedence. The default
+    text comes from ``need``, which can have a separate one for a sidecar that does not use the node's API.
     """
     usual = need.setting if "node" in state.inputs.up else need.without_api or need.setting
     return advice.get(need.name, usual)
@@ -552,8 +578,9 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
     """Return the state of the member with this id and name, in the form that the API returns."""
     member, override = state.members[peer], state.overrides.get(peer)
     detected, evidence, heard_at = member.detected, member.evidence, member.heard_at
-    # A closed probe also counts as a contact here, because a process that closes the probes may still store
-    # entries.
+    # ``heard_at`` is the time for which the member's term and log index are shown. A process at the Raft port
+    # that closes a probe's connection without an answer may still store log entries. So that also counts as a
+    # contact here.
     heard_at = max(heard_at, evidence.opaque_at)
     is_away = detected.state is State.OFFLINE or detected.reason is Reason.ISOLATED
     return MemberView(

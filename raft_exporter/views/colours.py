@@ -1,4 +1,7 @@
-"""The colour of each effect, in terminals and dashboards. ``page.css`` has the same ones."""
+"""The colours for the cluster's overall condition (``Effect``), such as healthy or at risk.
+
+Terminals and dashboards use them, and ``page.css`` has the same ones.
+"""
 
 from __future__ import annotations
 

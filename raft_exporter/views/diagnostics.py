@@ -71,7 +71,7 @@ class DiagnosticsInput(Struct, frozen=True):
     silent_sidecars: Mapping[str, str]
     """For each sidecar whose last answer was not a valid report: advice on how to fix that."""
     missing_sources: Mapping[Need, Sequence[HealthCheck]]
-    """What the sidecar can't see, and the health checks that need it."""
+    """Each kind of evidence that the sidecar lacks, with the health checks that depend on it."""
     store: str | None
     store_errors: int
     """The recent errors of the database, as the health checks count them."""
@@ -79,11 +79,15 @@ class DiagnosticsInput(Struct, frozen=True):
     backing_off: str = ""
     """Why the sidecar sends fewer requests to the node than usual."""
     readings: Mapping[str, str] = {}
-    """For a program with a described status endpoint: the value that was read for each field."""
-    advice: Mapping[str, str] = {}
-    """How to get missing evidence on this system, where that differs from the usual advice.
+    """The value that the sidecar has read for each field of a custom status endpoint.
 
-    The keys are the names of the needs in ``health/checks/needs.py``.
+    Such an endpoint belongs to a program without built-in support, and the configuration describes it.
+    """
+    advice: Mapping[str, str] = {}
+    """Advice on how to give the sidecar missing evidence, specific to the node's system, such as Vault.
+
+    It replaces the default advice. Each key is the name of a kind of evidence (a ``Need`` in
+    ``health/checks/needs.py``).
     """
     certificate_files: Sequence[CertificateFile] = ()
     unreadable_files: Mapping[str, str] = {}
@@ -266,10 +270,11 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
 
 
 def _had_observer(state: ClusterState) -> bool:
-    """Return whether the node's last status came from an observer, even if that is gone now.
+    """Return whether the node's last status came from the Go observer, even if that has disconnected since.
 
-    Usually, an observer's status has the flag ``heartbeats``. The flag is missing if the process has several
-    Raft groups. So a status also counts as the observer's if the observer is down, and no API is in use.
+    A status from the observer usually has the flag ``heartbeats``. But the flag is missing if the process has
+    several Raft groups. So a status without the flag also counts if the observer has disconnected and the
+    sidecar does not use the node's API.
     """
     status, up = state.node.status, state.inputs.up
     return status is not None and (status.heartbeats or (up.get("observer") is False and "node" not in up))
@@ -435,7 +440,8 @@ def _raft_port(
 def _lost_address(port: Check, own: Member) -> Check:
     """Return the line of ``doctor`` for this node's own Raft port if it gives no answer.
 
-    The usual advice is to check the host. But this host is up, so it has probably lost its address.
+    For another member, the advice is to check that its host is up. This host is up, because this sidecar runs
+    on it. So the likely cause is that the host has lost the IP address in the node's Raft address.
     """
     hint = (
         f"check that this host still has the address {host_of(own.server.address)}: "
@@ -468,8 +474,8 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
     if evidence.bad_answers:
         hint = class_of(around.kind).raft_port_hint
         return Check(name, False, "answers with another protocol", hint)
-    # ``refusals`` keeps its value when later probes time out. So report a refusal only if no probe is
-    # unanswered.
+    # The count of refused connections (``refusals``) is not reset when later probes time out. If there are
+    # such timeouts (``unanswered``), the refusals are outdated, and are not reported.
     if evidence.refusals and not evidence.unanswered:
         cause = "starting, stopped or sealed" if profile_of(around.kind).has_seal else "starting or stopped"
         return Check(name, False, REFUSES, f"the server is {cause}, or a firewall rejects it")
@@ -488,8 +494,10 @@ def _missing_sources(
 ) -> Iterator[Check]:
     """Yield a note for each kind of evidence that the sidecar lacks, with the setting that adds it.
 
-    All evidence that this system can't deliver shares one note. All evidence that only waits for a working
-    API shares another one.
+    In two cases, there is no setting to add, and one note lists all affected health checks instead:
+
+    - The server does not report this evidence at all.
+    - The evidence is missing only because the requests to the node's API fail.
     """
     waiting: list[str] = []
     unsupported: list[str] = []

@@ -50,8 +50,9 @@ def with_own_address(
 ) -> Sequence[TargetGroup]:
     """Return the service discovery targets, with a corrected address for this sidecar (member ``own``).
 
-    If this sidecar listens on a port other than the one in the default ``reports.url``, its address in
-    ``groups`` does not work. ``asked_at``, the base URL that the request has used, then replaces it.
+    By default, each address in ``groups`` has the port from the default ``reports.url``. If this sidecar
+    listens on another port, its own address is therefore wrong. It is then replaced by ``asked_at``, the base
+    URL at which the client has just reached this sidecar.
     """
     if _has_own_address(own, config) or not _is_sidecar_url(asked_at):
         return groups
@@ -78,9 +79,11 @@ def own_url(groups: Sequence[TargetGroup], own: str | None, config: Config, serv
 
 
 def better_url(state: ClusterState, groups: Callable[[], Sequence[TargetGroup] | None], now: float) -> str:
-    """Return the base URL of a sidecar whose node works, if this node is down. Otherwise, an empty text.
+    """Return the base URL of another sidecar to which notifications should link, or an empty text.
 
-    Notifications link to that sidecar, because this host may be rebooted next.
+    If this node is down, the operator may reboot this host next, and links to this sidecar would stop
+    working. So the result is then a sidecar whose node works. While this node is not down, the result is
+    empty.
     """
     if state.own is None or not state.own.detected.down:
         return ""
@@ -92,7 +95,11 @@ def better_url(state: ClusterState, groups: Callable[[], Sequence[TargetGroup] |
 
 
 def _has_own_address(own: str | None, config: Config) -> bool:
-    """Return whether the address that the configuration gives for this sidecar can be trusted."""
+    """Return whether this sidecar's address according to the settings in ``reports`` counts as correct.
+
+    It counts as wrong only if it comes from the default ``reports.url``, and ``web.listen`` has only other
+    ports.
+    """
     reports, listen = config.reports, config.web.listen
     return (
         listen is None

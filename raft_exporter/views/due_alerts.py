@@ -22,9 +22,10 @@ from raft_exporter.health.verdict.write_history import Span, union, without
 from raft_exporter.views.periods import Period, overlapping, pause_at
 
 _SAME_SCRAPE: Final = 5.0
-"""Seconds by which an alert can precede its inhibiting alert, and still be inhibited from the start.
+"""Seconds within which two alerts are assumed to reach Alertmanager together.
 
-Both then reach Alertmanager together.
+So if alert A begins up to this long before alert B, and B inhibits A, then A counts as inhibited from its
+start.
 """
 
 

@@ -20,8 +20,9 @@ _ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
     """Return when the cluster accepted no writes. ``events`` and ``periods`` are keyed by sidecar.
 
-    One sidecar is enough if its event has ``blocks_writes``, or if only one sidecar can detect the problem.
-    Elections and other outages count for the time in which most sidecars have them.
+    An outage in the events of a single sidecar counts if its event has ``blocks_writes``, or if it is a
+    problem that the other sidecars can't detect. Any other outage, and the time without a leader before an
+    election, counts only while most sidecars report one at the same time.
     """
     certain, changes = [], []
     for reporter, own in events.items():

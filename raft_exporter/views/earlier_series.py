@@ -12,4 +12,7 @@ _UNUSED_REASONS: Final = {
 NEVER_REJECTED: Final = {
     (source, reason): 0 for source, text in _UNUSED_REASONS.items() for reason in text.split()
 }
-"""The series of ``raft_exporter_rejected_total`` that are always 0."""
+"""The series of ``raft_exporter_rejected_total`` for reasons that only earlier releases count.
+
+They are still exported, always with the value 0.
+"""

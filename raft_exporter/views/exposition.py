@@ -139,7 +139,10 @@ class Exposition:
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
     def _with_ended(self, metric: Metric, samples: Iterable[Sample], now: float) -> list[Sample]:
-        """Return the samples, plus a 0 for each series that has ended lately, unless its member is gone."""
+        """Return the samples, plus a 0 for each series that has ended lately.
+
+        A series about a server that has left the cluster gets no such 0.
+        """
         ended, peer = self._ended[metric.name], metric.labels.index("peer")
         valid_ids = {"", self._state.node.id, *self._state.members}
         ended.keep(lambda labels: labels[peer] in valid_ids)
@@ -271,6 +274,10 @@ def _one(value: float | None) -> list[Sample]:
 
 @lru_cache(maxsize=1)
 def _inactive_checks(own: str, members: tuple[str, ...]) -> dict[tuple[str, str], int]:
-    """Return a 0 for each health check and each member that it can be about."""
+    """Return a 0 ("not active") for each possible pair of a health check and a member's id.
+
+    A check of the members is paired with each member, a check of this node with ``own``, and a check of the
+    whole cluster with an empty id.
+    """
     about = {Subject.CLUSTER: ("",), Subject.NODE: (own,), Subject.MEMBER: members}
     return {(check.name, peer): 0 for check in CHECKS for peer in about[check.subject]}

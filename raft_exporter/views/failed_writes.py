@@ -29,8 +29,10 @@ class FailedWrites(Struct, frozen=True):
 def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -> FailedWrites | None:
     """Return since when the write probes fail, and through which servers. None if they prove no failure.
 
-    They must fail through most servers, or through this server while its sidecar finds no majority and lacks
-    the other sidecars' reports.
+    The probes prove a failure in two cases:
+
+    - They fail through most servers.
+    - They fail through this server, while this sidecar finds no majority and too few other sidecars report.
     """
     own = health.sidecar.write_probe
     if verdict.probes.failing_since is not None:
@@ -39,7 +41,7 @@ def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -
         through, since = own_name(state), verdict.vote.now - own.lasted
     else:
         return None
-    # Prefer the start of the outage to the first failed probe: on a host that has just returned, the probes
-    # began later than the outage.
+    # If a problem blocks writes, count from the start of that problem, and not from the first failed probe.
+    # On a host that has just returned, the probes began later than the outage.
     lasting = (each for each in verdict.problems if each.blocks_writes and each.cause is not RECURRING)
     return FailedWrites(through, verdict.vote.now - min(map(health.start_of, lasting), default=since))

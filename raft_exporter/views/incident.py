@@ -136,9 +136,10 @@ def report(
 def _between_leaders(
     writes: Sequence[WritePeriod], events: Mapping[str, Sequence[Event]]
 ) -> list[WritePeriod]:
-    """Return the write periods, with a short gap cut out of the blocked ones around each election.
+    """Return the write periods, without counting the moments around each election as blocked.
 
-    Even a leader that fails at once can accept some writes, so that moment is not known to be blocked.
+    A new leader can accept some writes even if it fails at once. So if a leader was elected during a period
+    of blocked writes, the 2 seconds before and after the election are cut out of that period.
     """
     elected = (event.at for own in events.values() for event in own if event.leads)
     led = union((at - SAMPLE_INTERVAL, at + SAMPLE_INTERVAL) for at in elected)
@@ -148,20 +149,27 @@ def _between_leaders(
 
 
 def _with_proof(found: Impact, proven: Sequence[Span]) -> Impact:
-    """Return when writes were blocked or unknown, with the ``proven`` outages counted as blocked.
+    """Return ``found``, with its unknown times changed to blocked where they lie within a ``proven`` outage.
 
-    Only unknown times that lie within those outages change.
+    ``found`` has the times in which writes were blocked, and those in which it is unknown whether they
+    worked.
     """
     unknown = without(found.unknown, proven)
     return Impact(union([*found.blocked, *without(found.unknown, unknown)]), unknown)
 
 
 def _dated(period: Period, pauses: Sequence[Span]) -> Period:
-    """Return the period of a problem about a missing majority, corrected by what all sidecars saw.
+    """Correct when a problem about a missing majority began and alerted, using what all sidecars saw.
 
-    This applies if the problem was raised during one of the ``pauses``, the times without a working leader.
-    No sidecar saw a leader then, so no sidecar overruled a suspicion, and even a suspected problem has
-    alerted. The problem also can't have begun much earlier than its pause.
+    ``pauses`` are the times in which no sidecar saw a working leader. A problem that was raised during a
+    pause gets two corrections:
+
+    - If its sidecar only suspected the outage, or reported its node as isolated, the problem counts as having
+      alerted when it was raised. No other sidecar saw a leader, so none overruled it.
+    - If the problem seems to have begun more than ``MAX_GAP`` before the pause, its start is moved to
+      ``MAX_GAP`` before the pause.
+
+    Any other period is returned unchanged.
     """
     pause = pause_at(pauses, period.raised.at)
     if pause is None or period.raised.check not in _NO_MAJORITY:
@@ -255,7 +263,8 @@ def _lasted(start: float, end: float, until: float) -> str:
 def _still_active(health: Iterable[HealthView]) -> tuple[CheckView, ...]:
     """Return the problems that are active at the end of the report, each once, from all sidecars."""
     checks: dict[tuple[str, str | None], CheckView] = {}
-    # The first sidecar's version of a problem wins, because the other commands ask that sidecar too.
+    # If several sidecars report the same problem, keep the first sidecar's description. The other commands
+    # ask that sidecar too, so they show the same text.
     for view in health:
         for check in view.checks:
             checks.setdefault((check.check, check.peer), check)
@@ -345,9 +354,10 @@ def _of_alerts(
 
 
 def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
-    """Yield the timeline's entries for each problem and its repair, if the report has no alerts.
+    """Yield the timeline's entries for the start of each problem, and for its end if it was solved.
 
-    For example, the events in a bundle of version 0.5.0 do not say when a problem alerted.
+    The timeline usually lists alerts. It uses these entries instead if no alert is known. For example, the
+    events in a bundle of version 0.5.0 do not say when a problem alerted.
     """
     for period in problems:
         yield period.began, f"problem: {_summary(period, until)}"

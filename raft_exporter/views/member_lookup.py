@@ -65,11 +65,13 @@ def maybe_on_same_host(
     """Return the members of another cluster, ``others``, that may be on the same host as ``member``.
 
     ``member`` belongs to ``cluster``. A host can have several addresses, so two different addresses do not
-    always mean two hosts. For example, vault-2.example.org can be 10.0.0.2. 192.168.0.2 can be that host too,
-    if Vault has a network of its own.
+    always mean two hosts. For example, one host can have the name vault-2.example.org, the address 10.0.0.2,
+    and the address 192.168.0.2 in a separate network for Vault.
 
-    Different addresses rule out the same host only if both are of one kind (name, IPv4 or IPv6), and the two
-    clusters have some host address in common.
+    So two different addresses count as two hosts only if both of these conditions hold:
+
+    - The addresses are of the same kind: both names, both IPv4 or both IPv6.
+    - The clusters use the same network, which shows in a host address that occurs in both clusters.
     """
     share_network = any(_same_host(_host(one), _host(other)) for one in cluster for other in others)
     return [

@@ -65,7 +65,10 @@ class MemberMetrics:
         yield from rows.items()
 
     def _named(self, now: float) -> set[str | None]:
-        """Return the members whose names an alert can need: those with a problem, and a leader."""
+        """Return the ids of the members whose names are exported, so that an alert can show them.
+
+        These are the members with a problem, and this node if it is the leader.
+        """
         leader = self._state.node.id if self._state.role(now) is Role.LEADER else None
         return {
             leader,
@@ -109,8 +112,9 @@ def _add_state(rows: _Rows, view: MemberView, *, small: bool) -> None:
 
 def _add_override(rows: _Rows, peer: str, override: Override | None, *, small: bool) -> None:
     forced = override.state if override else ""
-    # Even the small set of series needs one ``raft_peer_override`` with a 0 for each member. The alert rules
-    # of earlier releases use it to count the lost voters that have no override.
+    # The small set of series (``?series=small``) keeps one ``raft_peer_override`` for each member, with a 0
+    # if the member has no override. The alert rules of earlier releases use that 0 to count the lost voters
+    # without an override.
     rows[metrics.PEER_OVERRIDE] += one_of((forced or IGNORE,) if small else FORCED, forced, peer)
     if override:
         rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))

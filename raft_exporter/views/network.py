@@ -50,7 +50,10 @@ def network_warning(state: ClusterState, now: float) -> str:
 
 
 def _measured(state: ClusterState) -> Iterator[tuple[str, RecentProbes]]:
-    """Yield each other member that has ever answered, with its recent probes of the best kind."""
+    """Yield the id and the recent probes of each other member that has ever answered a probe.
+
+    The probes are those of the first kind in ``_KINDS`` that the member has answered.
+    """
     for peer in sorted(state.members, key=state.name_of):
         member = state.members[peer]
         answered = [recent for kind in _KINDS if (recent := member.probes[kind].recent).fastest < inf]

@@ -20,9 +20,11 @@ _STILL_ISOLATED: Final = 5.0
 def without_majority(events: Mapping[str, Sequence[Event]]) -> list[Span]:
     """Return the times in which so many nodes were isolated that the cluster had no leader.
 
-    ``events`` is the event log of each sidecar, by the name of its member. An isolated node can't lead, but
-    it can still follow a leader. So the proof needs all members to be isolated. In a cluster of up to three
-    members, two are enough. A member without an event log does not count as isolated.
+    ``events`` is the event log of each sidecar, by the name of its member.
+
+    An isolated node can't be the leader, but it can still follow one. So any node that is not isolated may be
+    a working leader, and all members must be isolated to prove that there is none. In a cluster of up to
+    three members, two isolated ones are enough. A member without an event log does not count as isolated.
     """
     named = {event.name or event.peer for own in events.values() for event in own if event.after}
     members = len(named | events.keys())

@@ -51,12 +51,14 @@ class SteadyTexts:
         """
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
-        """Return the problems' ``texts`` as label values at the time ``now``.
+        """Return the problems' ``texts``, shortened to fit into label values.
 
-        They are shortened. If only the numbers in a text have changed, the earlier text is kept for a while.
+        If only the numbers in a text change, such as "2 GiB" to "3 GiB", the earlier text is returned until
+        it is ``_STEADY`` seconds old at the time ``now``.
         """
         before, self._shown = self._shown, {}
-        # A member's name can be a number, and must not be mistaken for a figure that changes.
+        # The texts are compared without their numbers. But a number that is a member's name stays in the
+        # text, because a text about another member is a real change.
         names = set(self._state.names().values()) if texts else set()
         for key, text in texts.items():
             form = key, _FIGURE.sub(lambda found: found[0] if found[0] in names else "", text)
@@ -93,7 +95,7 @@ class EndedSeries:
         self._active_at: dict[tuple[str, ...], float] = {}
 
     def keep(self, wanted: Callable[[tuple[str, ...]], bool]) -> None:
-        """Forget the series whose labels are not wanted."""
+        """Keep only the series whose label values ``wanted`` accepts. The others get no 0 when they end."""
         self._active_at = {labels: at for labels, at in self._active_at.items() if wanted(labels)}
 
     def added_to(self, samples: Iterable[Sample], now: float) -> list[Sample]:
@@ -105,9 +107,10 @@ class EndedSeries:
 
 
 def missing_label(problem: Problem) -> str:
-    """Return the label with the ids of the missing voters.
+    """Return the value of the label that lists the ids of the missing voters.
 
-    With this label, the page about a different voter is a new alert, and so is sent again.
+    Alertmanager identifies an alert by its labels. So if n3 is missing instead of n2, that is a new alert,
+    and a new notification is sent.
     """
     return short(",".join(problem.missing_ids))
 

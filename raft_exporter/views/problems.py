@@ -19,10 +19,13 @@ MEASURED: Final = "measured"
 
 
 class ProblemText(Struct, frozen=True):
-    """One entry in a list of problems. It can also say what is unknown, or what the write probes measure.
+    """One entry in a list of problems.
+
+    An entry can also say why the status is unknown, or since when the write probes fail.
 
     ``stage`` is the word before the text: the severity of an active problem, or a word such as "confirming"
-    or "solved". A problem that is still being confirmed has no ``step``, because it can end by itself.
+    or "solved". ``step`` is the advice on what to do. A problem that is still being confirmed has no advice,
+    because it can end by itself.
     """
 
     stage: str
@@ -35,7 +38,11 @@ class ProblemText(Struct, frozen=True):
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
-    """Yield failed write probes, the active, pending and solved incidents, and what is unknown."""
+    """Yield the entries of the list of problems.
+
+    They come in this order: failed write probes, a suspected outage, active problems, problems that are being
+    confirmed, solved problems, and the reason why the status is unknown.
+    """
     if failed := health.failed_writes:
         yield ProblemText(
             MEASURED, f"Writes through {failed.through} have failed for {duration(failed.since_seconds)}."
@@ -76,9 +83,10 @@ def _alert_in(check: CheckView) -> float:
 
 
 def _text(check: CheckView, times: str) -> str:
-    """Return the words of a problem's notification, followed by its check and ``times`` in brackets.
+    """Return the title and the text of a problem's notification, with the check's name in brackets.
 
-    A sidecar of an earlier release reports no title, so the summary and the effect are used instead.
+    ``times`` is a phrase such as "for 3m20s", which goes into the brackets too. A sidecar of an earlier
+    release reports no title. The problem's summary and effect then replace the title and the text.
     """
     words = f"{check.title} {check.text}" if check.title else f"{check.summary} {check.effect}"
     return f"{words.strip()} ({check.check}, {times})"

@@ -109,7 +109,7 @@ def _old_data(node: NodeView) -> str:
 
 
 def _first_checks(plan: Plan) -> list[str]:
-    """Return what to do while it is unclear whether some members are lost."""
+    """Return the steps to take first if the sidecar can't tell whether some members run or have stopped."""
     why = "; ".join(f"{member.name}: {REASONS[member.reason]}" for member in plan.unclear)
     if running := [member.name for member in plan.unclear if runs(member)]:
         return [

@@ -19,7 +19,7 @@ OPENMETRICS_CONTENT_TYPE: Final = f"{OPENMETRICS}; version=1.0.0; charset=utf-8"
 
 
 class Buckets(NamedTuple):
-    """A histogram, and those of its upper bounds that are exported. Each one costs a series."""
+    """A histogram, and the upper bounds of the buckets to export. Each exported bucket adds one series."""
 
     histogram: Histogram
     bounds: tuple[float, ...]

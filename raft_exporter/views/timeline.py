@@ -103,7 +103,8 @@ def _state(moment: Moment) -> str | None:
     """
     event = moment.event
     if event.kind is EntryKind.LEFT and event.before is State.UNKNOWN and len(moment.reported) == 1:
-        # No member has left. One sidecar has only replaced its stored members with the real ones.
+        # Only one sidecar reports this departure, and it did not know the member's state. So that sidecar has
+        # just replaced its stored list of members with the real one, and no member has left.
         return None
     if event.kind in {EntryKind.JOINED, EntryKind.LEFT}:
         return event.kind
@@ -113,17 +114,24 @@ def _state(moment: Moment) -> str | None:
 
 
 def _is_news(state: str, last_state: str | None, event: Event) -> bool:
-    """Return whether a member's ``state`` deserves a row in the timeline, given the one in its last row."""
+    """Return whether a member's new ``state`` gets a row in the timeline.
+
+    ``last_state`` is the state in the member's previous row, or None if it has no row yet.
+    """
     if last_state == EntryKind.LEFT:
         return state == EntryKind.JOINED
     if state == State.ONLINE and last_state in {None, EntryKind.JOINED}:
-        # A member that is online is no news, unless it has recovered from a failure before the first event.
+        # The timeline shows no failure of this member, so "online" usually needs no row. The exception is a
+        # member that was recovering: it had failed before the timeline begins.
         return event.before is State.RECOVERING
     return state != last_state and (last_state, state) != ("sealed", State.OFFLINE)
 
 
 def _without_former_state(event: Event) -> str:
-    """Return the text of an event without the member's former state, which usually has no row of its own."""
+    """Return the text of an event, without naming the state that the member had before.
+
+    The timeline usually has no row for that state, for example for ``suspect``.
+    """
     if event.after is State.ONLINE:
         return f"{event.name or event.peer} is online again"
     return sentence(replace(event, before=None)) if event.before else event.text

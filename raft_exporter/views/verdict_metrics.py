@@ -49,12 +49,13 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        # A sidecar that can't judge the cluster drops its series without exporting a 0 first, because a 0
-        # would mean "solved".
+        # An alert series that has ended is usually exported as 0 for a while, which means "solved". A sidecar
+        # that can't judge the cluster does not know that, so it drops most such series without a 0.
         if witness <= Witness.ALONE:
             self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
-        # The URL of the sidecar that notifications link to is a label, so a new link starts a new series. Add
-        # the link before the ended series are looked up, so that the series with the old link ends with a 0.
+        # Notifications link to a sidecar, whose URL is a label of each alert series. If that URL changes, a
+        # new series starts. Add the label before ``added_to`` looks for ended series, so that the series with
+        # the old URL gets a final 0.
         link = self._better_url()
         alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
         with_zeros = self._ended_alerts.added_to(alerts, now)
@@ -76,10 +77,13 @@ class VerdictMetrics:
         yield metrics.ALONE, self._alone(now)
 
     def _may_end_alone(self, check: HealthCheck) -> bool:
-        """Return whether a sidecar that can't judge the cluster may still export a 0 for this check.
+        """Return whether a sidecar that can't judge the cluster may export a 0 ("solved") for this check.
 
-        The sidecar may do so for the checks of its own node. If its node is in another cluster, it also ends
-        its tickets with a 0. It does not end its pages that way, because that would interrupt their alerts.
+        The sidecar may do so in two cases:
+
+        - The check is about the sidecar's own node.
+        - The node turns out to belong to another cluster, and the check is only a warning. A critical check
+          gets no 0, because that would interrupt its alert.
         """
         is_withdrawn = self._state.identities.is_outsider and check.severity is Severity.WARNING
         return check.subject is Subject.NODE or is_withdrawn
@@ -87,9 +91,11 @@ class VerdictMetrics:
     def _alone(self, now: float) -> list[Sample]:
         """Return the sample of ``raft_cluster_alone`` if this server seems to be a cluster by itself.
 
-        There are two cases: the server is the only member and leads, or its members are unknown because it
-        rejects the token. A rejected token suggests that, because a server that was initialized separately
-        does not know the token of the real cluster.
+        The server seems so in two cases:
+
+        - It is the only member, and it is the leader.
+        - Its members are unknown, and it rejects the sidecar's token. A server that was initialized
+          separately does not know the token of the real cluster.
         """
         state = self._state
         cluster_id = state.recent_opinion(now).cluster_id
@@ -127,11 +133,13 @@ class VerdictMetrics:
 
 
 def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
-    """Return whether the alert ``whole`` may stand for the incident of the alert ``part``.
+    """Return whether the alert ``whole`` may be the main alert of the incident that includes ``part``.
 
-    If so, it can be named in the label ``raft_part_of`` of ``part``. An alert whose problem has ended can't
-    stand for one that goes on. A suspicion, which other sidecars can overrule, can't stand for a proven
-    problem. ``writes_unknown`` stands for no other problem.
+    The label ``raft_part_of`` of ``part`` names that main alert. ``whole`` is ruled out in three cases:
+
+    - Its problem has ended, while the problem of ``part`` goes on.
+    - It is only a suspicion, which other sidecars can overrule, while ``part`` is proven.
+    - It is ``writes_unknown``.
     """
     is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.meaning.doubts_writes
     return not is_weaker and (part.has_ended or not whole.has_ended)

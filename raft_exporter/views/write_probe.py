@@ -41,8 +41,8 @@ def _result(probe: WriteProbe, now: float) -> Check:
     if last is None:
         return Check(_NAME, None, "has no result yet")
     if last.result is WriteResult.CANT_TELL:
-        # The check fails only after a longer refusal, because a new leader refuses a valid token for some
-        # seconds.
+        # A new leader refuses even a valid token for some seconds. So this line of ``doctor`` fails only if
+        # the probes have been refused for longer than that.
         return Check(
             _NAME, False if probe.log.is_refused(now) else None, f"can't tell: {last.error}", last.remedy
         )

@@ -56,7 +56,7 @@ class Rights(Struct):
     """What clients are allowed to do. Open event streams end when a reload replaces this object."""
 
     with_token: bool
-    """Whether changes are possible with a token."""
+    """Whether the sidecar has a token, with which a client can make changes such as overrides."""
 
 
 def token_from(path: str | None, environment: Secret | None) -> Secret | None:

@@ -48,16 +48,17 @@ _REPEAT_SECONDS: Final = 3.0
 """Seconds between two transmissions of the same alerts. An alert that is not repeated expires."""
 _RETRY_SECONDS: Final = 1.0
 _MARGIN_SECONDS: Final = 10.0
-"""Seconds by which a direct alert outlasts its series.
+"""Seconds that are added to the expiry of each alert that the sidecar sends to Alertmanager.
 
-Prometheus needs about as long for a scrape and an evaluation, so both versions of the alert end together.
+Prometheus sends the same alert, but needs about this long to scrape the sidecar and evaluate its rules. With
+this margin, the alerts from both senders end together.
 """
 _TIMEOUT: Final = 5.0
 _ERROR_SECONDS: Final = 300.0
 """Seconds for which the sidecar keeps sending the alert about an internal error.
 
-Each copy expires this many seconds after it was sent. The alert then ends together with the alert of the
-Prometheus rule.
+Each alert that is sent also expires after this many seconds. So the alert ends 10 minutes after the last
+error, like that of the Prometheus rule RaftExporterInternalError.
 """
 
 
@@ -79,7 +80,10 @@ class Origin(NamedTuple):
 
     @property
     def place(self) -> str:
-        """The cluster as the Prometheus rules name it, such as ``secrets/vault``."""
+        """The cluster's name in the title of an alert, such as ``secrets/vault`` (namespace and cluster).
+
+        The Prometheus rules build the same name.
+        """
         around = (self.labels.get(label) for label in ("external_cluster", "namespace"))
         return "/".join(filter(None, (*around, self.cluster or "Raft")))
 
@@ -105,8 +109,9 @@ def alerts_of(
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
     """Return the alert for a series, in the format of Alertmanager's API.
 
-    The returned alert expires when the alert of the Prometheus rule would end if the problem ended at this
-    moment.
+    The alert's expiry assumes that the problem ends now: it is the time at which the same alert from
+    Prometheus would then end. While the problem lasts, the sidecar keeps sending the alert with a later
+    expiry.
     """
     problem, check = series.problem, series.problem.check
     labels = {
@@ -117,8 +122,9 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "peer": problem.peer_label,
         "severity": check.severity,
     }
-    # If this sidecar only suspects a problem, its alert is not kept after the problem ends. The suspicion may
-    # be false, and its alert would then inhibit real alerts from sidecars that do not know of it.
+    # An alert usually keeps firing for a while after its problem has ended (``held``). The alert of a mere
+    # suspicion does not. The suspicion may be false, and its alert would then inhibit real alerts from
+    # sidecars that do not know of it.
     held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.delivery.keep_firing
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
@@ -128,7 +134,8 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
 class RecentErrors:
     """Tracks whether the sidecar had an internal error lately.
 
-    This class reads only the error counter, because the error may have stopped the health checks.
+    This class reads the counter of internal errors directly. It does not rely on the health checks, because
+    the error may have stopped them.
     """
 
     def __init__(self) -> None:

@@ -73,11 +73,12 @@ class Parts(Struct, frozen=True, kw_only=True):
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
     unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
-    """Returns what the sidecar answers to a request for its report, while the node's id is unknown."""
+    """Returns the answer that other sidecars get in place of a report while this node's id is unknown."""
     introduce: Callable[[str], object] = str
-    """Takes the request header in which another sidecar says which member it expects beside this one.
+    """Is called with a header of another sidecar's request for a report.
 
-    This is how a sidecar learns who its node is, while the node does not report its id.
+    The header names the member that the other sidecar expects at this address. If the node does not report
+    its own id, this sidecar learns from the header which member its node is.
     """
     writes: Callable[[], Sequence[WritePeriod]] = tuple
     measured_writes: Callable[[], Sequence[WritePeriod]] = tuple
@@ -282,7 +283,10 @@ class Handlers:
         )
 
     async def _save(self) -> tuple[bool, str]:
-        """Write the overrides. Return whether they are stored, and else the error of the database."""
+        """Write the overrides to the database. Return whether that succeeded, and an error text if it failed.
+
+        If no database is configured, the result is False with an empty text.
+        """
         stored, path = await self._parts.save(), self._parts.configuration().store.path
         if stored or path is None:
             return stored, ""

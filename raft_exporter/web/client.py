@@ -55,10 +55,10 @@ _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORT
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
 _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
-"""The advice for a sidecar that does not answer.
+"""The advice for the user if a sidecar does not answer.
 
-The advice is a note of the exception, and not a part of its message. The advice is useful only if the error
-ends the command, and some commands print the message and go on.
+It is attached to the exception as a note, and is not a part of the error message. Some commands print the
+message and go on, and the advice helps only if the error ends the command.
 """
 
 _Query: TypeAlias = Mapping[str, str | int | None]
@@ -131,7 +131,10 @@ class SidecarClient:
         self.label = unix_socket.sidecar_at(self.url)
         """How an error names this sidecar."""
         self.system = ""
-        """The value of ``--system`` for this sidecar, if a command has chosen it among those of its host."""
+        """The name with which the option ``--system`` selects this sidecar among those on its host.
+
+        Empty unless the command has looked up the host's sidecars by system.
+        """
         self._session = requests.Session()
         self._session.trust_env = False  # ignore proxies and .netrc
         self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"
@@ -169,7 +172,10 @@ class SidecarClient:
         return self._request("GET", "health", _HEALTH)
 
     def first_seconds_left(self) -> float:
-        """Return how long a sidecar that has just started may still lack evidence. This never fails."""
+        """Return the seconds that the sidecar may still need after its start to collect its first evidence.
+
+        The result is 0 if the sidecar has run for ``_FIRST_SECONDS`` already, or if the request fails.
+        """
         try:
             uptime = self._request("GET", "uptime", _UPTIME).seconds
         except ClientError:
@@ -309,8 +315,8 @@ class SidecarClient:
         if status == HTTPStatus.NOT_FOUND and reason == phrase:
             return f"{self.label} does not know this request. Check --url, and the sidecar's version"
         if status in {HTTPStatus.BAD_REQUEST, HTTPStatus.NOT_FOUND}:
-            # With these statuses, the sidecar's error text is about an argument of the command, and needs no
-            # prefix.
+            # The sidecar rejects an argument of the command, such as a member's name. Its error text is shown
+            # as it is, without naming the sidecar.
             return reason
         return f"{self.label} can't answer now: {reason}"
 

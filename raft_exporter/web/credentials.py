@@ -33,7 +33,10 @@ _BCRYPT_BYTES: Final = 72
 
 
 def authorization_of(request: web.Request) -> tuple[str, str]:
-    """Return the scheme in lower case and the credentials, or empty texts without exactly one header."""
+    """Return the scheme, in lower case, and the credentials from the ``Authorization`` header.
+
+    Both are empty if the request has no such header, or more than one.
+    """
     given = request.headers.getall("Authorization", ())
     if len(given) != 1:
         return "", ""

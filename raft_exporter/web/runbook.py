@@ -43,7 +43,10 @@ _PAGE: Final = """\
 </html>
 """
 _COMMENT: Final = re.compile(r"^<!--.*-->$", re.MULTILINE)
-"""A line that marks generated text. The renderer accepts no HTML, so it would show such a line."""
+"""Matches a line with an HTML comment, such as those that mark generated text in the docs.
+
+These lines are removed before rendering. The renderer accepts no HTML, so it would show them as text.
+"""
 _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
     RUNBOOK_PAGE: "runbook.html"
 }

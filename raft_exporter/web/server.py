@@ -152,8 +152,9 @@ class WebServer:
             self._rejected(FULL)
             starting = [each for each in self._connections if each.is_starting]
             ready = [each for each in self._connections if not each.is_starting]
-            # Close the least recently used connection of the larger group: those in their handshake, or the
-            # established ones. So neither group can displace the other one completely.
+            # Make room for the new connection. Of the two groups, those in their TLS handshake and the
+            # established ones, the larger one loses its least recently used connection. So neither group can
+            # displace the other one completely.
             max(ready, starting, key=len)[0].abort()
         return _Connection(cast("web.Server", self._runner.server)(), self._connections)
 

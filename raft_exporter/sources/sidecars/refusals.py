@@ -34,7 +34,8 @@ HINTS: Final = {
     "unproved": "its response does not prove the secret: reports.token_file is missing there",
     "wrong_proof": "its response proves a different secret: compare reports.token_file",
     "tls": "TLS failed: check reports.tls here and web.config_file there",
-    # If a TLS handshake fails, asyncio's server closes the connection without an alert.
+    # This hint mentions TLS, because a failed handshake can look like a broken response: asyncio's server
+    # then closes the connection without sending a TLS alert.
     "broken": "no complete HTTP response: it may require TLS or a client certificate (reports.tls.cert_file)",
     "wrong_node": "another node's sidecar responds there",
 }
@@ -55,7 +56,7 @@ class NoReportError(Exception):
         node: UnnamedNode = UNKNOWN_NODE,
     ) -> None:
         self.node = node
-        """What the other sidecar has said about its node, if it does not know the id."""
+        """What the other sidecar has said about its node, if it lacks the node's id and so has no report."""
         self.outcome = outcome
         self.reason = reason
         self.detail = detail

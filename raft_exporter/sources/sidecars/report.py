@@ -3,9 +3,15 @@
 :func:`encode` and :func:`decode` convert between that format and ``Report`` in ``cluster/evidence.py``, which
 explains the fields. The structs here add the limits for untrusted input, and appear in the OpenAPI document.
 
-A report has its sidecar's direct evidence and its own conclusions. Of the problems that the sidecars agree
-on, it has only those that are resolved, or not proven to have ended. It has ages instead of timestamps, so
-that the clocks do not need to agree. Only overrides have timestamps.
+A report has its sidecar's direct evidence and its own conclusions. In general, it does not repeat the
+problems that the sidecars have agreed on. There are two exceptions:
+
+- Problems that were resolved lately, because another sidecar may have missed the evidence for that.
+- Problems that no sidecar can confirm any more, but whose end is not proven. A sidecar that restarts learns
+  of them in this way.
+
+A report has ages instead of timestamps, so that the clocks do not need to agree. Only overrides have
+timestamps.
 """
 
 from __future__ import annotations
@@ -212,7 +218,10 @@ class _Assessment(
     overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
     reserved: _Name | None = ""
     api_expired: bool = False
-    """The certificate of the node's API has expired. Version 0.3.0 has this in place of ``signs``."""
+    """Whether the certificate of the node's API has expired.
+
+    Sidecars of version 0.3.0 use this field. Later versions read the same fact from ``signs``.
+    """
     leaderless: bool | None = None
     """The node runs, and has no leader.
 
@@ -276,11 +285,18 @@ class ReportDocument(Struct):
     checks: Annotated[list[_Check], Meta(max_length=MAX_ENTRIES)] = []
     """The active health checks of that sidecar."""
     assessment: _Assessment | None = None
-    """What else that sidecar concludes. Sidecars before version 0.3.0 do not send it."""
+    """The reporting sidecar's conclusions besides ``checks``, such as which member is the leader.
+
+    Sidecars before version 0.3.0 do not send it.
+    """
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
     muted_if_refused: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
-    """The members with a shared override, for a reader that rejects ``overrides`` for lack of the token."""
+    """The members that have an override in ``overrides``.
+
+    A sidecar without the right token can't authenticate ``overrides``, and ignores them. It uses this list
+    instead, so that it still mutes these members.
+    """
     overrides: msgspec.Raw = msgspec.field(default_factory=lambda: _NO_OVERRIDES)
     """The shared overrides. They are decoded only if the response or ``overrides_proof`` is authentic."""
     overrides_proof: str = ""
@@ -290,7 +306,7 @@ class ReportDocument(Struct):
     member_logs: Annotated[list[_MemberLog], Meta(max_length=MAX_ENTRIES)] = []
     """The log positions that the leader's autopilot reports. Sidecars before version 0.8.0 do not send it."""
     sidecars: dict[str, msgspec.Raw] = {}
-    """Other programs expect this field. Sidecars exchange no addresses."""
+    """Always empty, because sidecars exchange no addresses. It exists because other programs expect it."""
 
 
 class Message(Struct, frozen=True):
@@ -369,9 +385,9 @@ def encode(
 def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: bool = False) -> Message:
     """Decode a report that arrived at the Unix time ``wall``. ReportError if it is not valid.
 
-    Without the operators' ``token``, the report's overrides are ignored. With it, they are accepted if the
-    whole response is authenticated (``proved``), or if the token authenticates them. An invalid override does
-    not affect the other overrides.
+    ``token`` is the operators' token. If it is None, the report's overrides are ignored. Otherwise, they are
+    accepted if the whole response is authenticated (``proved``), or if their ``overrides_proof`` was made
+    with that token. An invalid override does not affect the other overrides.
     """
     if len(body) > MAX_BODY:
         raise ReportError("too_large", f"expected at most {MAX_BODY} bytes, got {len(body)} or more")

@@ -26,7 +26,7 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
 
     error: str
     not_joined: bool = False
-    """The server has no data."""
+    """Whether the server has no Raft data yet, because it was not initialized and has joined no cluster."""
     address: Annotated[str, Meta(max_length=1024)] = ""
     """The Raft address that the server advertises. Only an active server reports it."""
     cluster_id: Annotated[str, Meta(max_length=256)] = ""
@@ -39,9 +39,10 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     def as_report(self, peer: str) -> OtherReport:
         """Return this answer as evidence about which server runs at the address of the member ``peer``.
 
-        The answer is judged like a report: a different cluster id counts only if the server advertises that
-        member's Raft address. So a pod of another cluster that has merely got the same IP address does not
-        count.
+        The cluster state judges this answer like a report. If the answer has a different cluster id, the
+        member counts as being in another cluster only if the server also advertises the member's Raft
+        address. Otherwise, the server may be an unrelated pod that has merely got the member's former IP
+        address.
         """
         return OtherReport(peer, Report(peer, (), address=self.address, cluster_id=self.cluster_id))
 

@@ -48,8 +48,8 @@ class Relay:
         if sock.family != socket.AF_UNIX:
             sock.connect(to)
         else:
-            # A Unix socket is not connected, so that the packets still arrive after the receiver has created
-            # its socket again at the same path.
+            # Do not connect a Unix socket, but send each packet to the path. The packets then still arrive
+            # after the receiver has created its socket again at the same path.
             self._send = lambda data: sock.sendto(data, to)
 
     def send(self, data: bytes) -> bool:

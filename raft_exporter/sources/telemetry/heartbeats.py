@@ -90,14 +90,17 @@ class Telemetry:
         self._inputs = inputs
         self._member_ids: tuple[str, ...] | None = None
         self._ids: dict[Form, dict[str, str | None]] = {form: {} for form in Form}
-        """For each form, the id of a member by its name in telemetry. None if two members share a name."""
+        """Maps a member's id as a telemetry sink spells it (see :class:`Form`) to the real id.
+
+        The value is None if the ids of two members have the same spelling.
+        """
         self._answers: dict[str, _Answers] = {}
         self.percentiles = Percentiles()
         self._timers: dict[Timer, tuple[int, float]] = {}
         self._role = Role.UNKNOWN
         self._role_at = NEVER
         self._entered = False
-        """Whether a state metric has reported the role. If not, the role is inferred from heartbeats."""
+        """Whether the role comes from a metric such as ``raft.state.leader``, and not from heartbeats."""
         self._contradictions = 0
         """The number of successive heartbeats that contradict the role."""
         self._changes: deque[tuple[Role, float]] = deque(maxlen=_MAX_CHANGES)
@@ -107,7 +110,7 @@ class Telemetry:
         self._main_loop = MainLoop()
         self._reported_leader_at = self._reported_heard_at = self._reported_main_loop_at = NEVER
         self.forgeable = False
-        """Whether telemetry can arrive over UDP."""
+        """Whether telemetry can arrive over UDP, where any local process can forge it."""
         for reason in PEER_REASONS:
             inputs.rejected.setdefault((SOURCE, reason), 0)
 
@@ -164,9 +167,10 @@ class Telemetry:
         self.heard_at = max(self.heard_at, at)
 
     def update(self, now: float) -> None:
-        """Pass on the evidence since the last update.
+        """Pass the telemetry that has arrived since the last update to ``take``, as evidence.
 
-        The role comes first, because the cluster state uses a heartbeat only if it fits the node's role.
+        The node's role is passed before the heartbeats, because the cluster state uses a heartbeat only if it
+        fits that role.
         """
         self._update_members()
         is_new = self.heard_at > self._reported_heard_at
@@ -232,10 +236,11 @@ class Telemetry:
         return answers
 
     def _prove_leader(self, count: int, at: float) -> None:
-        """Infer from ``count`` answered heartbeats that the node leads. Only a leader sends heartbeats.
+        """Infer that the node is the leader, because peers have answered ``count`` of its heartbeats.
 
-        A leader that has just stepped down can still get one answer from each peer. So a node that is known
-        to have another role counts as the leader only after more answers than there are members.
+        Only a leader sends heartbeats. But a leader that has just stepped down can still get one late answer
+        from each peer. So a follower or a candidate counts as the leader only after more answers than there
+        are members: in a cluster of three, after the fourth answer.
         """
         if self._role is Role.LEADER:
             self._role_at, self._contradictions = at, 0

@@ -15,10 +15,11 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.sources.telemetry.prometheus_parser import samples, suffix
 
 _BETWEEN: Final = 0.5
-"""Seconds after the start of a snapshot's installation in which a saturation sample does not show its end.
+"""Seconds that a node must have been installing a snapshot before a saturation sample proves the end.
 
-Such a sample can have been taken before the start. The value is less than the shortest time between two such
-samples, which is one second.
+The main loop takes no such sample while it installs a snapshot, so the next one usually shows that it has
+finished. But a sample that arrives within this time can have been taken before the installation began. The
+value is less than the shortest time between two samples, which is one second.
 """
 _SHORT_SNAPSHOT: Final = 2.0
 """Seconds for which a snapshot must last before the node is reported as installing it.
@@ -57,10 +58,11 @@ class MainLoop:
 
     def __init__(self) -> None:
         self.at = NEVER
-        """When the main loop last proved that it works. NEVER until the node has reported its saturation.
+        """When the main loop last proved that it works.
 
-        Old versions of hashicorp/raft do not report the saturation. Their only other sign, ``lastContact``,
-        stops when the leader steps down, which would look like a hang.
+        It stays NEVER until the first sample of ``raft.thread.main.saturation``. Old versions of
+        hashicorp/raft lack that metric, and have only ``raft.leader.lastContact``. That one stops when the
+        leader steps down, so relying on it alone would make a healthy node look hung.
         """
         self._snapshot_at = NEVER
 
@@ -85,10 +87,10 @@ class MainLoop:
             self.worked(at)
 
     def worked(self, at: float) -> None:
-        """Record a different proof that the main loop worked, such as a change of the node's role.
+        """Record that the main loop worked at ``at``, as shown by a sign such as a change of the node's role.
 
-        After a restart, the new role arrives before the first saturation sample. The proof is ignored if the
-        node has never reported its saturation.
+        Such a sign helps after a restart, when the new role arrives before the first sample of
+        ``raft.thread.main.saturation``. The sign is ignored if the node has never sent that metric.
         """
         if self.at > NEVER:
             self.at = max(self.at, at)

@@ -23,8 +23,9 @@ _MAX_SERIES: Final = 4 * MAX_LINES
 class Counters:
     """Compares the counters of each scrape with the previous one, and passes the changes to ``telemetry``.
 
-    A lower value means that the process restarted and the counter began at 0. A new series has begun at 0
-    too, unless this is the first scrape. A series that is missing has expired: its last value is kept.
+    - If a counter is lower than before, the process has restarted, and the counter has begun again at 0.
+    - If a series is new, it has begun at 0 too. The first scrape only provides the starting values.
+    - If a series of heartbeats is missing, the server has let it expire. Its last value is remembered.
     """
 
     def __init__(self, telemetry: Telemetry) -> None:
@@ -43,8 +44,9 @@ class Counters:
         self._legacy.update(each.legacy for each in scrape.heartbeats.values() if each.legacy is not None)
         heartbeats = {key: each for key, each in scrape.heartbeats.items() if key not in self._legacy}
         counts = {key: each.count for key, each in scrape.heartbeats.items()} | scrape.leader_heartbeats
-        # A counter that has just increased can't have expired. If it is missing or lower now, the process has
-        # restarted, and its state counters began at 0 too.
+        # Detect a restart of the process. The server lets only idle counters expire. So if a counter
+        # increased in the last scrape, and is missing or lower now, the process has restarted. Its
+        # ``raft_state_*`` counters have then begun again at 0 too.
         if any(counts.get(key, -1) < count for key, count in self._increased.items()):
             self._states.clear()
         answered = {key: self._answered(key, each) for key, each in heartbeats.items()}
@@ -99,7 +101,8 @@ class Counters:
                 each.clear()
         self._heartbeats.update(heartbeats)
         self._leader_heartbeats.update(scrape.leader_heartbeats)
-        # State changes are rare: the counter of a state expires between them, and begins again at 1.
+        # Forget each ``raft_state_*`` counter that is missing in this scrape. The role changes so rarely that
+        # the server lets such a counter expire, and starts it again at 1 with the next change.
         self._states = {series: count for series, (_, count) in scrape.states.items()}
 
 

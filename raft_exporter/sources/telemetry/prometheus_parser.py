@@ -39,7 +39,10 @@ _RAFT: Final = re.compile(
     rb"raft_(?:appl|barrier|boltdb|candidate|commit|fsm|last_index|leader_(?:dispatch|last|oldest)|net_|peers"
     rb"|replication|rpc_|snapshot|state_|storage|thread|transition|verify|wal)"
 )
-"""Matches the metrics of hashicorp/raft and its stores. A program can have other ones named ``raft_``."""
+"""Matches the names of the metrics of hashicorp/raft and its stores.
+
+The prefix ``raft_`` alone is not enough, because a program can use it for its own metrics too.
+"""
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
 _LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?>(?:[^\"\\]|\\.)*)\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.
@@ -81,10 +84,11 @@ class HeartbeatTotals(Struct, frozen=True):
 
 
 class Scrape(Struct, frozen=True):
-    """The counters of one response, by series.
+    """The Raft counters in one response of a metrics endpoint, by series.
 
-    ``raft``: the response has metrics of hashicorp/raft. ``leader_heartbeats``: the received heartbeats of a
-    leader. ``states``: how often the node entered each state.
+    - ``raft``: whether the response has any metric of hashicorp/raft.
+    - ``leader_heartbeats``: how many heartbeats the node has received from a leader.
+    - ``states``: how often the node has become follower, candidate or leader.
     """
 
     raft: bool
@@ -155,7 +159,7 @@ def suffix(name: bytes, metric: bytes) -> bytes | None:
 
 
 def state(name: bytes) -> Role | None:
-    """Return the Raft role whose entries a ``raft_state_*`` counter counts. None for any other metric."""
+    """Return the role in the name of a counter such as ``raft_state_leader``. None for any other metric."""
     return _STATES.get((suffix(name, b"raft_state_") or b"").removesuffix(b"_total"))
 
 
@@ -217,7 +221,12 @@ def _has_raft(body: bytes) -> bool:
 
 
 def _peer(series: Series) -> tuple[str, Series | None] | None:
-    """Return the peer of a series of heartbeats and its legacy series. None if it is another series."""
+    """Return the peer that a series of heartbeats is about, and the series that duplicates it.
+
+    If the peer is in the label ``peer_id``, the duplicate is the legacy series with the peer in the metric's
+    name. For a legacy series, the duplicate is None. The whole result is None if ``series`` does not count a
+    peer's heartbeats.
+    """
     name, labels = series
     label = suffix(name, _HEARTBEAT)
     if label is None or (label and not label.startswith(b"_")):

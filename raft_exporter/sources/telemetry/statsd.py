@@ -89,9 +89,10 @@ class StatsdSource:
         self._telemetry.forgeable = any(place.path is None for place in self._places)
 
     def update(self, now: float, pause: float) -> None:
-        """Set whether the telemetry is up.
+        """Record whether Raft telemetry is arriving, and log each change of that.
 
-        It is down after ``pause`` seconds without a Raft metric, but not before ``_MIN_SILENCE``.
+        The telemetry counts as down if no Raft metric has arrived for ``pause`` seconds, or for
+        ``_MIN_SILENCE`` if that is longer.
         """
         up = now - self._heard_at < max(pause, _MIN_SILENCE)
         if up != self._inputs.up.get(SOURCE):
@@ -135,7 +136,8 @@ class StatsdSource:
         self._telemetry.main_loop(main_loop.in_packet(data), at)
         if not packet.lines:
             return
-        # Heartbeats come first: the peers answered them before a state change in the same packet.
+        # Pass on the heartbeats before any change of the role. If one packet has both, the peers have
+        # answered the heartbeats before the role changed.
         for heartbeat in self._deduplicator.heartbeats(packet.lines, at):
             self._telemetry.heartbeat(heartbeat.peer, heartbeat.seconds, at)
         for line in packet.lines:
@@ -148,8 +150,9 @@ class StatsdSource:
         """Read the waiting packets, and evaluate them together.
 
         A busy node sends a thousand packets per second, and each wake-up of the sidecar takes CPU time from
-        the node. So the source then pauses until about half a batch has arrived. It does not pause with a
-        Unix socket, which holds too few packets, or with a relay, which must not lose any.
+        the node. So if the node is busy, this method stops reading until about half of ``_BATCH`` packets
+        should have arrived. It never waits like that with a Unix socket, which buffers too few packets, or
+        with a relay, which must not lose any.
         """
         packets: list[bytes] = []
         size = 0

@@ -40,9 +40,9 @@ _ROLES: Final = {
     b"raft.transition.leader_lease_timeout": Role.FOLLOWER,
 }
 _MAX_NAME: Final = 512
-"""The maximum length of the text before or after a metric's name.
+"""The maximum length of a metric name's prefix, and of its suffix, in a statsd line.
 
-That text can have a peer's id and a host name, each with up to 256 characters.
+The suffix can contain a peer's id and a host name, each with up to 256 characters.
 """
 _FLUSH: Final = 0.25
 """The longest time in seconds between two packets of the statsd sink. The sink flushes every 100 ms."""
@@ -52,13 +52,17 @@ _MAX_DIFFERENCE: Final = 0.010
 In captured packets, they differ by up to 0.00042 s.
 """
 _MAX_SCORE: Final = 16
-"""The limit, in both directions, of the score that says whether each heartbeat arrives as two lines."""
-_SINGLE: Final = 4
-"""How much a heartbeat line without a duplicate lowers the score that says whether lines come in pairs."""
-_MAX_UNTAGGED: Final = 16
-"""How many untagged heartbeat lines in a row show that the sink has stopped using tags.
+"""The score of :class:`Deduplicator` stays between plus and minus this value.
 
-Until then, such lines are dropped as duplicates of the tagged ones.
+A high score means that the node sends each heartbeat as two lines.
+"""
+_SINGLE: Final = 4
+"""The points that the score of :class:`Deduplicator` loses if a heartbeat line has no duplicate."""
+_MAX_UNTAGGED: Final = 16
+"""How many heartbeat lines without a tag are dropped in a row, after a line with a dogstatsd tag.
+
+dogstatsd sends each heartbeat with a tag and again without one, so these lines count as duplicates. If more
+of them follow, the parser concludes that the sink has stopped using tags.
 """
 _MAX_PEERS: Final = 1024
 
@@ -89,7 +93,7 @@ class LeaderHeartbeat(Struct, frozen=True):
 
 
 class Activity(Struct, frozen=True):
-    """A line of a metric that only Raft's main loop moves. ``host`` is the host at the end of its name."""
+    """A line of a metric that only Raft's main loop emits. ``host`` is the host at the end of its name."""
 
     host: str
 
@@ -120,7 +124,10 @@ class Deduplicator:
 
     def __init__(self) -> None:
         self._pending: dict[str, tuple[float, float]] = {}
-        """By peer, the value and time of a packet's last line, whose duplicate may be in the next packet."""
+        """The round trip and the arrival time of each peer's last heartbeat line, if it has no duplicate yet.
+
+        The duplicate may come in the next packet.
+        """
         self._score = 0
         self._found_single = False
         self._host = ""
@@ -128,7 +135,10 @@ class Deduplicator:
         """The number of lines without a tag since the last tag. None: the sink does not use tags."""
 
     def heartbeats(self, lines: Sequence[Line], at: float) -> list[Heartbeat]:
-        """Return the heartbeats of a packet that arrived at ``at``, each once and without the host."""
+        """Return the heartbeats in a packet that arrived at the time ``at``, without their duplicates.
+
+        If the sink has appended a host name to a peer's id, that host name is removed.
+        """
         heartbeats = []
         for line in lines:
             if isinstance(line, Heartbeat):
@@ -145,8 +155,8 @@ class Deduplicator:
                 untagged.setdefault(heartbeat.peer.removesuffix(self._host), []).append(heartbeat.seconds)
         for peer, values in untagged.items():
             unique += [Heartbeat(peer, seconds) for seconds in self._without_pairs(peer, values, at)]
-        # Lower the score that says whether heartbeat lines come in pairs at most once per packet, because one
-        # lost packet leaves a line of every peer without its duplicate.
+        # A line from an earlier packet has got no duplicate. Lower the score only once, even if that is so
+        # for several peers: one lost packet can contain the duplicates of all peers.
         if self._found_single:
             self._rate(-_SINGLE)
             self._found_single = False
@@ -164,7 +174,8 @@ class Deduplicator:
         pending = self._pending.pop(peer, None)
         i = 0
         if pending is not None:
-            # If the end of a packet splits a pair, the next packet has an odd number of lines.
+            # The first line can be the duplicate of the previous packet's last line. The other lines then
+            # come in pairs, so the number of this peer's lines is odd.
             is_split = len(values) % 2 == 1 and at - pending[1] <= _FLUSH and _is_pair(pending[0], values[0])
             i = int(is_split and self._score > 0)
             self._rate(i)
@@ -221,7 +232,11 @@ def _has_raft(packet: bytes) -> bool:
 
 
 def _begins_name(packet: bytes, at: int) -> bool:
-    """Return whether a metric name begins at ``at``, after its prefix. A word or a tag can contain "raft"."""
+    """Return whether the "raft." at the position ``at`` begins the name of a Raft metric.
+
+    It does at the start of a line, or after a prefix, as in ``consul.raft.apply``. It does not inside a
+    longer word, or in a tag.
+    """
     before = packet[at - 1] if at else _NEWLINE
     if before != _DOT:
         return before == _NEWLINE

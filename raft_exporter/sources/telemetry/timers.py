@@ -12,7 +12,10 @@ from typing import Final, TypeAlias
 from raft_exporter.cluster.evidence import Timer
 
 Totals: TypeAlias = dict[Timer, tuple[int, float]]
-"""The number of samples of each timer, and their sum as in ``Timed``."""
+"""The number of samples of each timer, and their sum.
+
+The sum is in seconds. For the saturation of a thread, it is a sum of shares of time.
+"""
 TimerSample: TypeAlias = tuple[Timer, float]
 """A timer and one of its values, in the unit of the node."""
 

@@ -87,9 +87,10 @@ class EffectLine:
 def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | ShellCommand]:
     """Yield a paragraph for each incident, followed by the advice on what to do. Only an outage is red.
 
-    Each paragraph begins with its stage, such as "warning:". ``verdict`` is a stage that the caller has
-    already shown, such as "critical", which the paragraphs do not repeat. The text of a problem still says
-    whether it waits for a restart.
+    Each paragraph begins with a label (its stage), such as "warning:". If the caller has already printed such
+    a word, it passes the word as ``verdict``, and paragraphs of that stage get no label. A problem whose
+    members may only be restarting then loses its label "waiting:" too, but its text still says "may be a
+    restart".
     """
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
     for each in problem_texts(health):

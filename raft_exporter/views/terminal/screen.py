@@ -89,8 +89,9 @@ class _Layout:
         self._details = screen.details
         view, width = screen.view, options.max_width
         effect, found = EffectLine(view.health), problems(view.health)
-        # If too few other sidecars report, this one can't count the voters reliably. So the outage that it
-        # suspects comes before the line with the numbers of voters.
+        # The first line (``_head``) has the number of online voters, and usually comes before the problems.
+        # If the sidecar only suspects an outage, too few other sidecars report for that number to be
+        # reliable. The problems then come first.
         parts: tuple[RenderableType, ...] = (
             (*found, _head(view)) if view.health.suspected else (_head(view), *found)
         )
