@@ -899,10 +899,11 @@ class ClusterState:
         left: set[str] = set()
         if self.configuration is not None:
             if self.configuration.needs_leader:
-                # ``left`` collects the members that may have left on purpose, so that they are not kept as
-                # failed. This data source reports the configuration only while there is a leader, so it
-                # reports a removal late. For example, a leader that removes itself stops first, and only the
-                # next leader reports the removal. So the recent leader may have left on purpose.
+                # A member that is removed on purpose can look as if it had failed first. ``left`` collects
+                # the members for which that is possible, so that their removal does not count as a failure.
+                #
+                # The server reports its Raft configuration only while there is a leader. A leader that
+                # removes itself stops at once, and only the next leader reports the removal.
                 left = {self.node.leader_before(now - self.thresholds.suspect_after)}
                 # A follower stops at once when it is removed, and a busy leader reports the removal seconds
                 # later. So a member that failed less than ``join_grace`` ago may have left on purpose too.

@@ -299,9 +299,10 @@ class HealthView(Struct, frozen=True):
     writes: bool | None = None
     blind: tuple[BlindSpot, ...] = ()
     unknown_check: str = ""
-    """The name of a check whose problem already says why the status is unknown, or an empty text.
+    """If one of the problems explains why the status is unknown, the name of its check. Otherwise empty.
 
-    If it is set, a list of problems omits the text in the field ``unknown``, which would say the same.
+    The field ``unknown`` of this object has the same explanation. So a client that shows that problem does
+    not need to show ``unknown`` too.
     """
     leader: str | None = None
     """The id of the leader of the cluster, even if the node of this sidecar does not know it."""
@@ -312,8 +313,8 @@ class HealthView(Struct, frozen=True):
     headline: str = ""
     """The ``status``, with a more precise word in place of ``ok`` if there are problems.
 
-    That word is ``confirming`` if a problem is not muted and waits to be confirmed. Otherwise, it is
-    ``muted`` if a problem is muted.
+    The status "ok" becomes "confirming" if a problem waits to be confirmed, and is not muted. Otherwise, it
+    becomes "muted" if any problem is muted.
     """
     effect: str = ""
     """What all problems together mean for the cluster, in one word.

@@ -18,8 +18,8 @@ from raft_exporter.health.verdict.verdict import Verdict
 class FailedWrites(Struct, frozen=True):
     """Since when the write probes fail (``since_seconds``), and through which servers.
 
-    ``through`` is "most servers". If the sidecar finds no majority, and too few other sidecars report, it is
-    the name of the sidecar's own server.
+    Normally, ``through`` has the text "most servers". A sidecar that finds no majority, and gets too few
+    reports from the others, knows only its own probe. In that case, ``through`` names its own server.
     """
 
     through: str

@@ -109,9 +109,9 @@ def alerts_of(
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
     """Return the alert for a series, in the format of Alertmanager's API.
 
-    The alert's expiry assumes that the problem ends now: it is the time at which the same alert from
-    Prometheus would then end. While the problem lasts, the sidecar keeps sending the alert with a later
-    expiry.
+    Prometheus sends the same alert, and both copies should end together. So the sidecar's copy expires when
+    Prometheus' copy would end if the problem were repaired at this moment. While the problem lasts, the
+    sidecar keeps sending the alert, each time with a later expiry.
     """
     problem, check = series.problem, series.problem.check
     labels = {

@@ -469,8 +469,11 @@ def _is_held(series: AlertSeries, witness: Witness, now: float) -> bool:
 def _ended(series: AlertSeries) -> AlertSeries:
     """Return a series as it is exported after its problem has ended.
 
-    The series keeps its title, because its alert still fires. Its advice becomes ``LAST_STEP``. Its value
-    drops, so that the text of a sidecar that still has the problem wins.
+    An alert keeps firing for a while after its problem has ended. So the series keeps its title, but its
+    advice becomes ``LAST_STEP``.
+
+    The series also gets a lower value. The alert rule takes its text from the sidecar with the highest value,
+    and should prefer a sidecar that still has the problem.
     """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
     problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)

@@ -141,7 +141,8 @@ def _severities(sidecar: SidecarStatus, notices: Notices) -> set[Severity]:
 def headline(word: str, problems: Sequence[_Listed], pending: Sequence[_Listed]) -> str:
     """Return the status ``word``, or a more precise word in place of ``ok``.
 
-    That is ``confirming`` if a problem is pending and not muted, and else ``muted`` if a problem is muted.
+    The status "ok" becomes "confirming" if a problem is pending, and not muted. Otherwise, it becomes "muted"
+    if any problem is muted.
     """
     if word != OK:
         return word

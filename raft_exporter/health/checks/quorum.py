@@ -42,9 +42,9 @@ _RESTORE: Final = 18.0
 """Seconds that ``quorum_lost`` waits while a majority installs a snapshot, as after restoring a backup."""
 
 _LINK_REPAIR: Final = 10.0
-"""Seconds by which the page for a broken link waits longer than the page for a dead voter.
+"""The extra wait, in seconds, before a risk to the quorum is confirmed if its cause is a broken network link.
 
-TCP is slow to notice that a link works again.
+TCP is slow to notice that a link works again, so a repaired link still looks broken for a while.
 """
 
 _PROMOTION: Final = 45.0

@@ -24,9 +24,15 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 MEMBERS: Final = "/v1/agent/members"
 
 _HURRY: Final = 2
-"""Polls until the next request for the gossip members, while the gossip lists a server as failed."""
+"""The number of polls until the next request for the gossip members.
+
+It applies while the gossip lists a server as failed.
+"""
 _PAUSE: Final = 300
-"""Polls until the next request for the gossip members, after a refusal or an invalid or huge answer."""
+"""The number of polls until the next request for the gossip members.
+
+It applies after a refusal or an invalid or huge answer.
+"""
 _MANY_CLIENTS: Final = 50
 """An answer with more client agents than this is costly, and is requested only rarely.
 

@@ -60,7 +60,10 @@ PEERS: Final = "/v1/status/peers?stale=true"
 CONFIGURATION: Final = "/v1/operator/raft/configuration?stale=true"
 
 REFUSED_FOR: Final = 300
-"""Polls until the adapter retries an endpoint that has refused the token: about five minutes."""
+"""The number of polls until the adapter retries an endpoint that has refused the token.
+
+That is about five minutes.
+"""
 SETTLED: Final = 30
 """The number of polls with a leader after which a restarted server is expected to know all tokens.
 
@@ -74,7 +77,9 @@ _RESTORING: Final = 600
 If the token is stored in that snapshot, the server rejects the token until the snapshot has arrived.
 """
 _RESTORING_PAUSE: Final = 10
-"""Polls between two attempts with a rejected token, while the server may be waiting for a snapshot.
+"""The number of polls between two attempts with a rejected token.
+
+It applies while the server may be waiting for a snapshot.
 
 This pause replaces :data:`REFUSED_FOR` during the first ``_RESTORING`` polls with a leader.
 """

@@ -107,23 +107,33 @@ from raft_exporter.sources.node_api.vault_seal import GAUGE_PAUSE, Seal
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 
 _SERVED_PAUSE: Final = 5
-"""Polls between two requests for the Raft configuration, while the node is active.
+"""The number of polls between two requests for the Raft configuration, while the node is active.
 
 These requests also show whether the node serves clients.
 """
 _PROBED_PAUSE: Final = 15
-"""Polls between two requests for the active node's Raft configuration, while the write probe works.
+"""The number of polls between two requests for the active node's Raft configuration.
+
+It applies while the write probe works.
 
 The probe already shows whether the node serves clients, so the requests are needed only to find new members.
 """
 _LOGS_PAUSE: Final = 5
-"""Polls between two requests for the members' log positions, while not all their sidecars report them."""
+"""The number of polls between two requests for the members' log positions.
+
+It applies while not all their sidecars report them.
+"""
 _OPINION_PAUSE: Final = 10
-"""Polls between two requests for the autopilot state on the active node, while a member has a problem."""
+"""The number of polls between two requests for the autopilot state on the active node.
+
+It applies while a member has a problem.
+"""
 _PAUSE: Final = 30
 """The usual number of polls between two audited requests to the same endpoint."""
 _TOLD_PAUSE: Final = 300
-"""Polls between two requests for the Raft configuration, while the node is a standby and all is well.
+"""The number of polls between two requests for the Raft configuration.
+
+It applies while the node is a standby and all is well.
 
 This long pause applies only while the leader's sidecar reports, because its reports show each change.
 """

@@ -29,9 +29,15 @@ from raft_exporter.sources.node_api.vault_answers import (
 )
 
 _READ_PAUSE: Final = 20
-"""Polls between two reads that test a standby's forwarding. The servers write each to the audit log."""
+"""The number of polls between two reads that test a standby's forwarding.
+
+The reads are rare because the servers write each read to their audit log.
+"""
 _REFUSED_PAUSE: Final = 60
-"""Polls between two reads that test a standby's forwarding, while the token lacks the permission."""
+"""The number of polls between two reads that test a standby's forwarding.
+
+It applies while the token lacks the permission.
+"""
 _READ_PATIENCE: Final = 40.0
 """The timeout of a forwarded read, in seconds.
 

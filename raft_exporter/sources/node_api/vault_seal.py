@@ -18,11 +18,13 @@ from raft_exporter.sources.node_api.vault_answers import ask_seal_status
 
 BACKEND_STATUS: Final = "/v1/sys/seal-backend-status"
 _BACKEND_PAUSE: Final = 3
-"""Polls between two requests for the health of the seal."""
+"""The number of polls between two requests for the health of the seal."""
 _KIND_PAUSE: Final = 30 * FULL_POLL_EVERY
-"""Polls between two requests for the seal's type, which changes only with a migration."""
+"""The number of polls between two requests for the seal's type, which changes only with a migration."""
 GAUGE_PAUSE: Final = 7
-"""Polls between two requests for the metrics, on a server that reports its seal's health only in a gauge.
+"""The number of polls between two requests for the metrics.
+
+It applies on a server that reports its seal's health only in a gauge.
 
 The server sets that gauge every 60 s. 60 is not a multiple of 7, so the requests come at varying times after
 the server has set the gauge, instead of always at the same time.

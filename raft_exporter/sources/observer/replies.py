@@ -57,7 +57,10 @@ class Refusal(Struct, frozen=True, tag="refused"):
 
 
 def view_of(state: ClusterState, effect: Effect, now: float) -> View:
-    """Return the message ``view`` for the observer: the leader, and the members with their shown states."""
+    """Return the message that tells the Go observer who leads, and in which state each member is.
+
+    If an operator has overridden a member's state, the message has that state instead of the detected one.
+    """
     muted, members = state.muted(now), []
     for peer, member in state.members.items():
         if member.removed:

@@ -80,7 +80,10 @@ class Heartbeat(Struct, frozen=True):
 
 
 class StateEntered(Struct, frozen=True):
-    """The node entered the state ``role``. ``host`` is the host at the end of the name, or empty."""
+    """A metric line which says that the node has entered the Raft state ``role``.
+
+    ``host`` is the host name at the end of the metric's name. It is empty if the metric's name has none.
+    """
 
     role: Role
     host: str
@@ -93,7 +96,10 @@ class LeaderHeartbeat(Struct, frozen=True):
 
 
 class Activity(Struct, frozen=True):
-    """A line of a metric that only Raft's main loop emits. ``host`` is the host at the end of its name."""
+    """A line of a metric that only Raft's main loop emits.
+
+    ``host`` is the host name at the end of the metric's name.
+    """
 
     host: str
 
