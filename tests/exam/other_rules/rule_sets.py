@@ -32,7 +32,8 @@ def rule_sets(system, published):
     """Return the rules of each set. Each directory in ``published``/``system`` has the files of one set."""
     sets = {f"simple rules, for {delay}": _simple_rules(system, delay) for delay in _DELAYS}
     for file in sorted(published.glob(f"{system}/*/*.y*ml")):
-        for group in yaml.safe_load(file.read_text())["groups"]:
+        document = yaml.safe_load(file.read_text()) or {}  # consul-mixin's file of recording rules is empty
+        for group in document.get("groups", ()):
             sets.setdefault(file.parent.name, []).extend(group["rules"])
     return sets
 

@@ -59,6 +59,7 @@ def test_a_published_rule_only_gets_a_label(tmp_path):
     alert, record = {"alert": "A", "expr": "r == 0", "for": "2m"}, {"record": "r", "expr": "up"}
     (tmp_path / "vault/mixin").mkdir(parents=True)
     (tmp_path / "vault/mixin/a.yaml").write_text(yaml.safe_dump({"groups": [{"rules": [alert, record]}]}))
+    (tmp_path / "vault/mixin/empty.yaml").touch()
     groups = yaml.safe_load(rule_file(rule_sets("vault", tmp_path)))["groups"]
     assert groups[-1] == {"name": "mixin", "rules": [record, alert | {"labels": {LABEL: "mixin"}}]}
 
