@@ -19,6 +19,8 @@ from msgspec.structs import replace
 from lab.faults import seal
 from lab.raftnodes.cluster import Settings
 from raft_exporter.cli import main
+from raft_exporter.cli.diagnosis.context import from_sidecar
+from raft_exporter.cli.diagnosis.own_steps import reworded
 from raft_exporter.demo.cluster import TOKEN, SidecarProcess, until
 from raft_exporter.demo.openbao import OpenBaoWithSidecars
 from raft_exporter.demo.ports import free_ports
@@ -116,16 +118,16 @@ def output(command, sidecar):
 
 
 def missing(text, problems):
-    """Return the sentences of the titles and first steps that are not in the text.
-
-    On the host that a step is about, ``doctor`` says "read the output below" instead of naming itself.
-    """
+    """Return the sentences of the titles and first steps that are not in the text."""
     sentences = (part for each in problems for part in f"{each.title} {each.action}".split(". "))
-    return [each for each in sentences if each not in text and _as_own_step(each) not in text]
+    return [each for each in sentences if each not in text]
 
 
-def _as_own_step(sentence):
-    return re.sub(r"un raft-exporter doctor on (its host|\S+)", "ead the output below", sentence)
+def as_in_doctor(problem, context):
+    """Return the problem as ``doctor`` prints it: a step about its own host says "read the output below"."""
+    others = {each.name for each in context.members if not each.own}
+    own = context.own_names - others
+    return replace(problem, action=reworded(problem.action, own=own, others=others, about=problem.summary))
 
 
 def check_all_places(sidecar, expected, alerts=None):
@@ -150,10 +152,13 @@ def check_all_places(sidecar, expected, alerts=None):
             return False
         shown = [each for each in lasting if not each.fold]
         related = [replace(each, title=each.summary, action="") for each in lasting if each.fold == "related"]
-        places = {command: missing(texts[command], [*shown, *related]) for command in COMMANDS}
+        wanted = {command: [*shown, *related] for command in COMMANDS}
         if suspected := sidecar.client.health().suspected:  # the live views show it in place of the isolation
             live = [suspected, *(each for each in (*shown, *related) if each.check != "node_isolated")]
-            places |= {command: missing(texts[command], live) for command in COMMANDS if command != "report"}
+            wanted |= {command: live for command in COMMANDS if command != "report"}
+        context = from_sidecar(sidecar.client, is_beside_server=True)
+        wanted["doctor"] = [as_in_doctor(each, context) for each in wanted["doctor"]]
+        places = {command: missing(texts[command], wanted[command]) for command in COMMANDS}
         places["API"] = missing(texts["API"], lasting)
         places["alert"] = missing(" ".join(text for each in sent for text in alerts.texts(each)), sent)
         different.clear()
