@@ -8,8 +8,10 @@ from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from tests.cluster.story import POLICY, examples, row
 
 
-def received(reporter, *rows, **assessment):
-    report = Report(reporter=reporter, members=rows, assessment=Assessment(**assessment))
+def received(reporter, *rows, isolated=False, leads=False, **assessment):
+    report = Report(
+        reporter=reporter, members=rows, isolated=isolated, leads=leads, assessment=Assessment(**assessment)
+    )
     return ReceivedReport.of(report, POLICY, 100.0)
 
 
@@ -28,8 +30,7 @@ def test_a_new_sidecar_has_missed_a_removal_only_if_the_voter_failed_before_its_
 
 
 def ballot_of(problem, **fields):
-    report = Report(reporter="n1", members=(), assessment=Assessment(), **fields)
-    return ballot(ReceivedReport.of(report, POLICY, 0.0), problem)
+    return ballot(received("n1", **fields), problem)
 
 
 def test_the_sidecar_of_an_isolated_node_cannot_tell_whether_another_member_works():

@@ -510,7 +510,7 @@ def test_a_report_cannot_attach_a_problem_of_the_cluster_to_a_member():
     assert sidecars.run(2).answers() == {("n1", True)}
 
 
-def test_the_word_of_its_own_sidecar_proves_that_a_voter_is_lost():
+def test_the_report_of_its_own_sidecar_proves_that_a_voter_is_lost():
     sidecars = Sidecars()
     sidecars.dead, sidecars.stopped = {"n3"}, {"n2"}
     vote = sidecars.run(8)["n1"].verdict().vote
