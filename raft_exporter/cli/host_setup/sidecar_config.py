@@ -61,7 +61,8 @@ def configuration_text(
         *_key("      key_file", file(KEY)),
     ]
     lines = [
-        "# Written by raft-exporter setup. Its --write-probe adds a key. Relative paths start at this file.",
+        "# Written by raft-exporter setup. A later run changes this file only to turn on the write probe.",
+        "# Relative paths start at the folder of this file.",
         "cluster:",
         *_key("  name", cluster),
         f"  restart_time: {wait} # a server that is back within this time does not notify",
