@@ -616,8 +616,8 @@ class Member:
             return None
         is_frozen = self._is_own_fault and self.detected.reason is Reason.PROCESS_SILENT
         ignores_probe = evidence.asks_main_loop and probe_unanswered(evidence, thresholds)
-        # If the probed port is not known to be the member's, a refusal may come from a wrong address. Such
-        # refusals are reported only while the member has had no contact for suspect_after. This sidecar's own
+        # Unless the probed port is known to be the member's, this sidecar could be probing a wrong address.
+        # It then reports refusals only after suspect_after without any contact with the member. Its own
         # failure detector has a similar rule (Facts.port).
         reliable = evidence.is_own_port or now - heard_at >= thresholds.suspect_after
         return ReportedMember(

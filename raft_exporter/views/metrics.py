@@ -247,8 +247,8 @@ ALONE: Final = Metric(
     "raft_cluster_alone",
     _G,
     "Number of voters that the cluster should have. Exported only while the node knows no other member, not "
-    "while known members are unreachable. raft_id is the id "
-    "of the cluster, or else of the node. Several ids mean that the servers are in separate clusters.",
+    "while known members are unreachable. raft_id is the id of the cluster, or else of the node. Several "
+    "ids mean that the servers are in separate clusters.",
     ("raft_id",),
 )
 
@@ -340,9 +340,8 @@ PEER_INFO: Final = Metric(
     "raft_peer_info",
     _G,
     "1 for each member, including this node. name is the member's short name, and can be empty if the short "
-    "name equals the id. suffrage is "
-    "voter, nonvoter, staging or removed. A removed member was offline when the cluster removed it. It is "
-    "shown until it returns or is replaced.",
+    "name equals the id. suffrage is voter, nonvoter, staging or removed. A removed member was offline when "
+    "the cluster removed it. It is shown until it returns or is replaced.",
     ("peer", "name", "address", "suffrage"),
 )
 PEER_NAME: Final = Metric(
@@ -384,8 +383,8 @@ PEER_SILENCE: Final = Metric(
     "Time since the last contact with the member, by source. heartbeat: Raft heartbeats between this "
     "node and the member. raft: Raft probes. sidecar: reports of the member's own sidecar. report: "
     "contacts that other sidecars report. any: this sidecar's own last contact, by a heartbeat or a probe, "
-    "without the contacts that other sidecars report. NaN before the "
-    "first contact, and if the source has ended.",
+    "without the contacts that other sidecars report. NaN before the first contact, and if the source has "
+    "ended.",
     ("peer", "source"),
 )
 PEER_LAST_CONTACT: Final = Metric(

@@ -199,10 +199,11 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
 def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
     """Return why the status is unknown at a sidecar that does not know the members of its cluster.
 
-    One reason is that its server is sealed. Unless other sidecars tell it that they see this server as down,
-    all other servers may be sealed too. The result then says so, with the text that the page
-    RaftWritesUnknown has for sealed servers. This sidecar alone can't confirm that: only Prometheus or the
-    other sidecars can.
+    One reason is a sealed server. There are two texts for it:
+
+    - If another sidecar reports this server as down, the text refers the operator to the other sidecars.
+    - Otherwise, the whole cluster could be sealed, and the text is that of RaftWritesUnknown for sealed
+      servers. Only Prometheus or the other sidecars can confirm that suspicion.
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:

@@ -128,9 +128,8 @@ def _leaders_keep_failing(inputs: CheckInput) -> bool:
 def _why_no_leader(inputs: CheckInput) -> Finding:
     """Return a finding with the first cause that fits a missing leader. It has no cause if none fits."""
     state, has_seal = inputs.state, inputs.sidecar.profile.has_seal
-    # If entries are committed, Raft has elected a leader, even though the node names none. One commit is no
-    # proof, because it may come from a late packet of the old leader. So test the time of the commit before
-    # the last one.
+    # If entries are committed, Raft has elected a leader, even though the node names none. A late packet of
+    # the old leader can cause one commit, so the proof needs two. Test the time of the earlier one.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in inputs.voters if (peer, Sign.DISK_WAS_FULL) in inputs.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)

@@ -24,14 +24,11 @@ from raft_exporter.sources.raft_stats import MAX_SERVERS, Id, RaftAddress
 MEMBERS: Final = "/v1/agent/members"
 
 _HURRY: Final = 2
-"""The number of polls until the next request for the gossip members.
-
-It applies while the gossip lists a server as failed.
-"""
+"""The number of polls between two requests for the gossip members, while a server is listed as failed."""
 _PAUSE: Final = 300
-"""The number of polls until the next request for the gossip members.
+"""The number of polls to wait if the request for the gossip members is refused or its answer is unusable.
 
-It applies after a refusal or an invalid or huge answer.
+An answer is unusable if it is invalid or too large.
 """
 _MANY_CLIENTS: Final = 50
 """An answer with more client agents than this is costly, and is requested only rarely.

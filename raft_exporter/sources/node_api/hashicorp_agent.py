@@ -77,9 +77,7 @@ _RESTORING: Final = 600
 If the token is stored in that snapshot, the server rejects the token until the snapshot has arrived.
 """
 _RESTORING_PAUSE: Final = 10
-"""The number of polls between two attempts with a rejected token.
-
-It applies while the server may be waiting for a snapshot.
+"""The number of polls between two attempts with a rejected token, while a snapshot may be missing.
 
 This pause replaces :data:`REFUSED_FOR` during the first ``_RESTORING`` polls with a leader.
 """

@@ -112,28 +112,21 @@ _SERVED_PAUSE: Final = 5
 These requests also show whether the node serves clients.
 """
 _PROBED_PAUSE: Final = 15
-"""The number of polls between two requests for the active node's Raft configuration.
-
-It applies while the write probe works.
+"""The number of polls between two requests for the active node's configuration, while the write probe works.
 
 The probe already shows whether the node serves clients, so the requests are needed only to find new members.
 """
 _LOGS_PAUSE: Final = 5
 """The number of polls between two requests for the members' log positions.
 
-It applies while not all their sidecars report them.
+These requests are needed while some member's own sidecar does not report that member's position.
 """
 _OPINION_PAUSE: Final = 10
-"""The number of polls between two requests for the autopilot state on the active node.
-
-It applies while a member has a problem.
-"""
+"""The number of polls between two requests for the active node's autopilot, while a member has a problem."""
 _PAUSE: Final = 30
 """The usual number of polls between two audited requests to the same endpoint."""
 _TOLD_PAUSE: Final = 300
-"""The number of polls between two requests for the Raft configuration.
-
-It applies while the node is a standby and all is well.
+"""The number of polls between two requests for a standby's Raft configuration, in a healthy cluster.
 
 This long pause applies only while the leader's sidecar reports, because its reports show each change.
 """

@@ -34,10 +34,7 @@ _READ_PAUSE: Final = 20
 The reads are rare because the servers write each read to their audit log.
 """
 _REFUSED_PAUSE: Final = 60
-"""The number of polls between two reads that test a standby's forwarding.
-
-It applies while the token lacks the permission.
-"""
+"""The number of polls between two tests of a standby's forwarding, while the token lacks the permission."""
 _READ_PATIENCE: Final = 40.0
 """The timeout of a forwarded read, in seconds.
 

@@ -22,9 +22,7 @@ _BACKEND_PAUSE: Final = 3
 _KIND_PAUSE: Final = 30 * FULL_POLL_EVERY
 """The number of polls between two requests for the seal's type, which changes only with a migration."""
 GAUGE_PAUSE: Final = 7
-"""The number of polls between two requests for the metrics.
-
-It applies on a server that reports its seal's health only in a gauge.
+"""The number of polls between two requests for the metrics, if only a gauge shows the seal's health.
 
 The server sets that gauge every 60 s. 60 is not a multiple of 7, so the requests come at varying times after
 the server has set the gauge, instead of always at the same time.

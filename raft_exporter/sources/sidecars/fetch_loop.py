@@ -38,9 +38,9 @@ class FetchTiming(Struct, frozen=True):
     def of(cls, unit: float, interval: float | None, timeout: float | None) -> FetchTiming:
         """Return the timing of the requests. ``unit`` is T: the HeartbeatTimeout, limited to 0.3 to 1 s.
 
-        The default interval is T/2. The default timeout is 0.8 T, but at least 0.5 s. A report is valid for 2
-        T, so the last report stays valid even if one request times out. The timeout is tuned for a link with
-        30 % packet loss, where it leaves the fewest periods without a valid report.
+        The default interval is T/2. The default timeout is 0.8 T, but at least 0.5 s. A report is valid for
+        2 T, so the last report stays valid even if one request times out. The timeout is tuned for a link
+        with 30 % packet loss, where it leaves the fewest periods without a valid report.
         """
         longest = max(0.8 * unit, 0.5)
         limit = min(timeout or longest, longest)

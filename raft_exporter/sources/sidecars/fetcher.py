@@ -4,7 +4,7 @@ Each request is also evidence about the member's host, though not about its Raft
 
 - A valid report proves that the host is up.
 - An invalid response proves that the host is up only if the sidecars use neither a secret nor TLS. With
-  authentication, such a response may come from a different host that has taken over a dead member's address.
+  either of them, the sender could be a different host that has taken over a dead member's address.
 - A refused connection proves that the host is up, with or without authentication. An attacker could forge the
   refusal. But that only makes a dead member look like a hung process, which is reported as offline too.
 

@@ -132,7 +132,7 @@ class Deduplicator:
         self._pending: dict[str, tuple[float, float]] = {}
         """The round trip and the arrival time of each peer's last heartbeat line, if it has no duplicate yet.
 
-        The duplicate may come in the next packet.
+        The line is kept because the sink can split a pair of lines across two packets.
         """
         self._score = 0
         self._found_single = False
