@@ -12,6 +12,7 @@ RELEASES: Final = {
     "0.5.0": "c761314f",
     "0.6.0": "d671c190",
     "0.7.0": "977ca7da",
+    "0.8.0": "b5375264",
 }
 """The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
 
