@@ -580,6 +580,13 @@ class WriteProbeState(Struct, frozen=True):
 
     That probe has waited for a few seconds, and may still succeed.
     """
+    is_received: bool = True
+    """False if the probes fail because no running, unsealed server receives them, as with a closed API port.
+
+    Such a failure says nothing about the cluster.
+    """
+    took: float | None = None
+    """The seconds that the last probe which worked has needed. None if that is unknown."""
 
     @property
     def has_failed(self) -> bool:

@@ -6,6 +6,7 @@ states of all sidecars into an answer about the cluster.
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Final
 
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
@@ -20,7 +21,7 @@ A write that is sent during a short pause often succeeds before its timeout. Wit
 would go unnoticed.
 """
 FAILED_AFTER: Final = 5.0
-"""Seconds after which an unanswered probe counts as failed."""
+"""Seconds after which a probe counts as failed, even if it succeeds later. Clients have given up by then."""
 BRIEF_REFUSAL: Final = 10.0
 """Seconds for which a server can reject the probe's token before the token counts as invalid.
 
@@ -45,13 +46,24 @@ class WriteProbeLog:
         """When the first failed probe after the last success was sent."""
         self._refused_since: float | None = None
         """Since when each probe has ended with "can't tell", as when the server rejects the token."""
+        self._is_received = True
+        """Whether a running, unsealed server has received the last probe."""
+        self._took: float | None = None
+        """The seconds that the last probe which worked has needed."""
 
     def sent(self, now: float) -> None:
         """Record the start of a probe."""
         self._sent_at = now
 
-    def answered(self, result: WriteResult, now: float) -> None:
+    def answered(
+        self, result: WriteResult, now: float, *, is_received: bool = True, shares_key: bool = False
+    ) -> None:
         """Record the result of the probe that was sent last.
+
+        ``is_received`` is false if the probe failed without reaching a running, unsealed server.
+
+        A success after more than ``FAILED_AFTER`` counts as a failure, unless the probe ``shares_key`` with
+        the other sidecars. It may then have waited only for their probes, which a client does not.
 
         If the server rejects the probe's token, the probe can't tell whether writes work. A rejection that is
         shorter than ``BRIEF_REFUSAL`` does not interrupt a series of failures. For example, probes fail for
@@ -61,11 +73,14 @@ class WriteProbeLog:
         sent_at = now if self._sent_at is None else self._sent_at
         if self.is_refused(now):
             self._failing_since = None
-        self._result, self._sent_at = result, None
+        if result is WriteResult.WORKED and now - sent_at > FAILED_AFTER and not shares_key:
+            result = WriteResult.FAILED
+        self._result, self._sent_at, self._is_received = result, None, is_received
         if result is WriteResult.WORKED:
             if self._working_since is None or now - sent_at >= SLOW_AFTER:
                 self._working_since = now
             self._worked_at, self._failing_since, self._refused_since = now, None, None
+            self._took = now - sent_at
         elif result is WriteResult.FAILED:
             self._working_since = self._refused_since = None
             if self._failing_since is None:
@@ -92,11 +107,12 @@ class WriteProbeLog:
     def state(self, now: float) -> WriteProbeState:
         """Return the state at the time ``now``. A probe without an answer counts as soon as it is slow."""
         worked = None if self._worked_at == NEVER else now - self._worked_at
+        state = partial(WriteProbeState, worked=worked, took=self._took)
         waited = 0.0 if self._sent_at is None else now - self._sent_at
         if self._result is WriteResult.FAILED and self._failing_since is not None:
-            return WriteProbeState(WriteResult.FAILED, now - self._failing_since, worked)
+            return state(WriteResult.FAILED, now - self._failing_since, is_received=self._is_received)
         if waited >= SLOW_AFTER:
-            return WriteProbeState(WriteResult.FAILED, waited, worked, is_only_slow=waited < FAILED_AFTER)
+            return state(WriteResult.FAILED, waited, is_only_slow=waited < FAILED_AFTER)
         if self._working_since is not None:
-            return WriteProbeState(WriteResult.WORKED, now - self._working_since, worked)
-        return WriteProbeState(WriteResult.CANT_TELL, 0.0, worked)
+            return state(WriteResult.WORKED, now - self._working_since)
+        return state(WriteResult.CANT_TELL)

@@ -192,12 +192,16 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
     back_for: _Age = 0.0
 
 
-class _WriteProbe(Struct, rename={"lasted": "lasted_seconds", "worked": "worked_seconds"}):
+class _WriteProbe(
+    Struct, rename={"lasted": "lasted_seconds", "worked": "worked_seconds", "took": "took_seconds"}
+):
     # The fields must have the same names as in WriteProbeState, because the two are converted by name.
     result: WriteResult
     lasted: _Age = 0.0
     worked: _Age | None = None
     is_only_slow: bool = False
+    is_received: bool = True
+    took: _Age | None = None
 
 
 class _Assessment(

@@ -21,12 +21,12 @@ def log_of(*probes):
     ("probes", "state"),
     [
         ([], WriteProbeState(CANT_TELL)),
-        ([(0, 1, WORKED), (5, 6, WORKED)], WriteProbeState(WORKED, 99, 94)),
-        ([(0, 1, WORKED), (5, 8, WORKED)], WriteProbeState(WORKED, 92, 92)),
-        ([(0, 1, WORKED), (5, 10, FAILED), (10, 20, FAILED)], WriteProbeState(FAILED, 95, 99)),
-        ([(0, 1, FAILED), (5, 6, WORKED), (10, 11, FAILED)], WriteProbeState(FAILED, 90, 94)),
+        ([(0, 1, WORKED), (5, 6, WORKED)], WriteProbeState(WORKED, 99, 94, took=1)),
+        ([(0, 1, WORKED), (5, 8, WORKED)], WriteProbeState(WORKED, 92, 92, took=3)),
+        ([(0, 1, WORKED), (5, 10, FAILED), (10, 20, FAILED)], WriteProbeState(FAILED, 95, 99, took=1)),
+        ([(0, 1, FAILED), (5, 6, WORKED), (10, 11, FAILED)], WriteProbeState(FAILED, 90, 94, took=1)),
         ([(0, 1, FAILED), (5, 6, CANT_TELL)], WriteProbeState(CANT_TELL)),
-        ([(0, 1, WORKED), (5, 6, CANT_TELL)], WriteProbeState(CANT_TELL, 0, 99)),
+        ([(0, 1, WORKED), (5, 6, CANT_TELL)], WriteProbeState(CANT_TELL, 0, 99, took=1)),
         ([(0, 1, FAILED), (5, 6, CANT_TELL), (10, 11, FAILED)], WriteProbeState(FAILED, 100)),
         (
             [(0, 1, FAILED), (5, 6, CANT_TELL), (9, 9, CANT_TELL), (60, 61, FAILED)],
@@ -45,9 +45,9 @@ def test_the_state_follows_from_the_results(probes, state):
 def test_an_open_probe_is_slow_after_two_seconds_and_has_failed_after_five():
     log = log_of((0, 0, WORKED))
     log.sent(5)
-    assert log.state(6.9) == WriteProbeState(WORKED, 6.9, 6.9)
-    assert log.state(7) == WriteProbeState(FAILED, 2, 7, is_only_slow=True)
-    assert log.state(10) == WriteProbeState(FAILED, 5, 10)
+    assert log.state(6.9) == WriteProbeState(WORKED, 6.9, 6.9, took=0)
+    assert log.state(7) == WriteProbeState(FAILED, 2, 7, is_only_slow=True, took=0)
+    assert log.state(10) == WriteProbeState(FAILED, 5, 10, took=0)
 
 
 def test_the_probes_around_a_pause_of_the_sidecar_are_two_runs():
@@ -55,9 +55,29 @@ def test_the_probes_around_a_pause_of_the_sidecar_are_two_runs():
     log.missed()
     assert log.state(1).result is CANT_TELL
     log.answered(WORKED, 5)
-    assert log.state(6) == WriteProbeState(WORKED, 1, 1)
+    assert log.state(6) == WriteProbeState(WORKED, 1, 1, took=0)
 
 
 def test_only_a_lasting_refusal_blames_the_token():
     log = log_of((0, 0, CANT_TELL), (5, 5, CANT_TELL))
     assert [log.is_refused(at) for at in (9, 10)] == [False, True]
+
+
+def test_a_success_after_more_than_five_seconds_is_a_failure():
+    log = log_of((0, 0, WORKED), (5, 15, WORKED), (15, 20.1, WORKED))
+    assert log.state(21) == WriteProbeState(FAILED, 16, 21, took=0)
+
+
+def test_a_late_success_works_if_the_probe_may_have_waited_for_those_of_other_sidecars():
+    log = log_of()
+    log.sent(5)
+    log.answered(WORKED, 15, shares_key=True)
+    assert log.state(16) == WriteProbeState(WORKED, 1, 1, took=10)
+
+
+def test_the_state_says_whether_a_server_has_received_the_last_probe():
+    log = log_of()
+    log.answered(FAILED, 0, is_received=False)
+    assert log.state(1) == WriteProbeState(FAILED, 1, is_received=False)
+    log.answered(FAILED, 2)
+    assert log.state(3) == WriteProbeState(FAILED, 3)

@@ -98,7 +98,9 @@ REPORT = Report(
         restart_time=300.0,
         expected_voters=3,
         departed=("n4",),
-        write_probe=WriteProbeState(WriteResult.FAILED, 3.5, 8.5, is_only_slow=True),
+        write_probe=WriteProbeState(
+            WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5
+        ),
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -214,6 +216,8 @@ BODY = {
             "lasted_seconds": 3.5,
             "worked_seconds": 8.5,
             "is_only_slow": True,
+            "is_received": False,
+            "took_seconds": 0.5,
         },
     },
     "roster": {
