@@ -156,6 +156,21 @@ def test_two_sidecars_with_the_same_id_stay_apart(path):
     assert "sidecars of n1 (a), n1 (b)." in printed("report", path)
 
 
+@pytest.mark.parametrize("measured_by", ["n1", "n2"])
+def test_the_measurement_of_any_sidecar_proves_that_writes_were_blocked(path, measured_by):
+    periods = [
+        {"start": WALL - 300, "end": WALL - 145, "work": True},
+        {"start": WALL - 100, "end": WALL, "work": True},
+    ]
+    blocked = {"start": WALL - 145, "end": WALL - 100, "work": False}
+    sidecars = {node: files_of(node) for node in ("n1", "n2")}
+    for node, files in sidecars.items():
+        measured = [blocked] if node == measured_by else []
+        files["writes.json"] = msgspec.json.encode({"periods": periods, "measured": measured})
+    write(path, sidecars, WALL)
+    assert "- Writes were blocked for 45s, " in printed("report", path)
+
+
 def test_the_report_says_what_the_file_lacks(path):
     sidecars = {"n1": files_of("n1", first=7), "n2": files_of("n2"), "n3": {"error.txt": b"refused"}}
     write(path, sidecars, WALL)

@@ -54,6 +54,16 @@ def test_a_failure_that_is_detected_meanwhile_prevents_the_restart(requests_mock
     assert ask("n2").exit_code == 1
 
 
+def test_an_error_of_the_sidecar_restarts_the_two_seconds_of_confirmation(requests_mock, clock):
+    advise(requests_mock, "n2")
+    clock.at = [
+        (1.0, lambda: requests_mock.get(f"{API}/safe-to-restart/n2", status_code=503)),
+        (5.0, lambda: advise(requests_mock, "n2")),
+    ]
+    assert ask("n2", "--wait", "1m").exit_code == 0
+    assert clock.now == 107.0
+
+
 def test_a_stalled_leader_is_the_next_and_urgent(requests_mock, clock):
     answer(requests_mock, "cluster", cluster(member("n1"), member("n2")))
     advise(requests_mock, "n1", "The leader n2 is stalled. Restart it first.")

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import (
     Configuration,
     NodeIdentity,
+    Outcome,
     ProbeKind,
     Server,
     StatusLost,
@@ -61,6 +62,19 @@ def test_a_static_member_stays_online_if_raft_has_another_address_for_it():
     story.detect(at=1.2)
     assert story.state("n2") is State.ONLINE
     assert story.table.members["n2"].server == N2
+
+
+@examples(
+    "static, state",
+    {"static": ((N1, N2, N3), State.ONLINE), "only in the Raft configuration": ((), State.SUSPECT)},
+)
+def test_only_a_static_member_stays_online_if_a_different_id_answers_its_probes(static, state):
+    """A static address can be wrong, so the heartbeats to the member's Raft address still count."""
+    story = Story.without_node(*static)
+    story.take(NodeIdentity(id="n1", address=N1.address), Configuration(servers=(N1, N2, N3)))
+    story.repeat(2.0, leading(), probe("n2"), answered("n3"))
+    story.repeat(6.0, leading(), probe("n2"), probe("n3", Outcome.BAD_ANSWER, other_id="x"), answered("n3"))
+    assert story.state("n3") is state
 
 
 def test_the_own_node_can_be_a_static_member():

@@ -377,3 +377,9 @@ def test_a_report_confirms_only_the_time_until_it_was_written():
         story.repeat(until, *OTHERS, unreachable("n3"), *others)
     assert story.repeat(9.0, *OTHERS, unreachable("n3")) == []
     assert story.state("n3") is State.SUSPECT
+
+
+def test_the_age_of_a_report_is_subtracted_from_its_mutes(story):
+    story.take(report("n2", muted=(("n3", 9.0),), age=0.75), at=1.0)
+    assert story.table.muted(9.0) == {"n3"}
+    assert story.table.muted(9.25) == set()

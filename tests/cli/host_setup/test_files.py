@@ -3,12 +3,22 @@
 import json
 import os
 from pathlib import Path
+from unittest.mock import ANY, Mock
 
 import pytest
 import trustme
 
 from raft_exporter import config
-from raft_exporter.cli.host_setup.files import CA, CERT, FILE_NAMES, KEY, Content, read_pem, write_file
+from raft_exporter.cli.host_setup.files import (
+    CA,
+    CERT,
+    FILE_NAMES,
+    KEY,
+    Content,
+    read_pem,
+    rewrite_file,
+    write_file,
+)
 from raft_exporter.cli.host_setup.join_file import SharedSettings, join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
 from raft_exporter.cli.host_setup.sidecar_config import configuration_text
@@ -129,6 +139,21 @@ def test_other_users_cannot_read_a_written_secret(group, mode, tmp_path):
     path.chmod(0o666)
     write_file(path, "hush", group)
     assert (path.read_text(), path.stat().st_mode & 0o777) == ("hush", mode)
+
+
+def test_a_rewritten_file_keeps_its_owner_group_and_mode(tmp_path, monkeypatch):
+    """Only root can give a file to another user, so the test also checks the call of ``chown``."""
+    path = written(tmp_path, "old")
+    path.chmod(0o640)
+    if os.geteuid() == 0:
+        os.chown(path, 1234, 5678)
+    old, chown = path.stat(), Mock(wraps=os.chown)
+    monkeypatch.setattr(os, "chown", chown)
+    rewrite_file(path, "new")
+    new = path.stat()
+    assert path.read_text() == "new"
+    assert (new.st_uid, new.st_gid, new.st_mode) == (old.st_uid, old.st_gid, old.st_mode)
+    chown.assert_called_once_with(ANY, old.st_uid, old.st_gid)
 
 
 @pytest.mark.parametrize(

@@ -51,6 +51,21 @@ async def test_after_a_restart_the_lifetime_is_that_of_the_token_and_not_its_res
     assert api.get.await_count == 1
 
 
+async def test_a_new_token_with_a_shorter_lifetime_does_not_expire_soon():
+    """One hour is less than a tenth of the old token's 32 days, but it is the new token's whole lifetime."""
+    found = [
+        HttpAnswer(200, "application/json", b'{"data": {"ttl": 3600, "creation_ttl": 2764800}}'),
+        HttpAnswer(200, "application/json", b'{"data": {"ttl": 3600, "creation_ttl": 3600}}'),
+    ]
+    forbidden = HttpAnswer(403, "application/json", b"{}")
+    api = Mock(post=AsyncMock(return_value=forbidden), get=AsyncMock(side_effect=found))
+    keeper = keeper_with(LoginConfig(), api)
+    await keeper._keep(Secret("old"))
+    assert keeper.ends_in == pytest.approx(3600, abs=60)
+    await keeper._keep(Secret("new"))
+    assert keeper.ends_in is None
+
+
 async def test_a_token_is_renewed_after_half_of_its_time(monkeypatch):
     now, renewed_at, token = 0.0, [], Secret("t")
 
