@@ -36,7 +36,6 @@ from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.verdict.write_history import WriteHistory
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
@@ -120,7 +119,6 @@ class Sidecar:
         """The seconds by which the last run of the failure detector was late."""
         self.state = ClusterState(thresholds, _static_members(config), now=self._now())
         self.health = HealthChecks()
-        self._writes = WriteHistory()
         self._observer = ObserverSource(self._take, self.state.inputs, self._now)
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
@@ -212,7 +210,9 @@ class Sidecar:
         wall = self._wall()
         view = cluster_view(self.state, self._now(), wall, self.health, self._node.system, runbook=runbook)
         return replace(
-            view, recent_writes=recent_writes(self._writes, wall), cluster=self._config.cluster.name or ""
+            view,
+            recent_writes=recent_writes(self.health.writes, wall),
+            cluster=self._config.cluster.name or "",
         )
 
     def targets(self) -> Sequence[TargetGroup] | None:
@@ -336,7 +336,7 @@ class Sidecar:
         )
 
     def _check_health(self, now: float) -> None:
-        """Update the health checks, log their new internal errors, and record the writes and the events."""
+        """Update the health checks, log their new internal errors, and record the events."""
         failed = self.health.errors.keys()
         began, ended = self.health.update(self.state, now, self._status())
         for check in sorted(self.health.errors.keys() - failed):
@@ -344,11 +344,6 @@ class Sidecar:
             event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
         if self.health.errors.keys() - self.health.sidecar.disabled:
             INTERNAL_ERRORS.total += 1
-        self._writes.add(self.health.writes, self._wall())
-        for measurement in self.health.measured:
-            self._writes.add_measured(measurement, self._wall() - now)
-        if self.health.probed is not None:
-            self._writes.add_probed(self.health.probed, self._wall() - now)
         self._events.raised(began)
         self._events.cleared(ended)
 
@@ -432,7 +427,7 @@ class Sidecar:
         The stored state is not evidence. A member keeps its stored state only until real evidence arrives.
         """
         self._events.log.restore(stored.events)
-        self._writes.restore(stored.writes, stored.measured_writes)
+        self.health.writes.restore(stored.writes, stored.measured_writes)
         stored_node = stored.memory.node if stored.memory is not None else None
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
@@ -460,8 +455,8 @@ class Sidecar:
             memory,
             self._wall(),
             self.overrides.entries(),
-            writes=tuple(self._writes.periods),
-            measured_writes=tuple(self._writes.measured),
+            writes=tuple(self.health.writes.inferred),
+            measured_writes=tuple(self.health.writes.measured),
             roster=self.state.roster.remember() if is_trusted else None,
         )
 
@@ -499,8 +494,8 @@ class Sidecar:
             ready=self.ready,
             events=self._events.log,
             overrides=self.overrides,
-            writes=lambda: self._writes.periods,
-            measured_writes=lambda: self._writes.measured,
+            writes=lambda: self.health.writes.inferred,
+            measured_writes=lambda: self.health.writes.measured,
             mutes=self._mutes,
             save=self._store.save,
             report=ReportBatches(self._report, lambda: self._others.report_gap).next,

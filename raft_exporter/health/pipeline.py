@@ -2,9 +2,10 @@
 
 The sidecar calls :meth:`HealthChecks.update` with the cluster state. Each update does this:
 
-1. It updates the histories, and rates whether the cluster can rely on each voter.
+1. It adds the write probes to the record of writes, updates the histories, and rates each voter.
 2. It runs the checks. Their findings become this sidecar's problems, and enter its report.
-3. It counts the reports of all sidecars, including its own. The result is the verdict.
+3. It counts the reports of all sidecars, including its own. The result is the verdict, which completes the
+   entry in the record of writes.
 4. It adds mutes, waits and texts to the problems of the verdict. The result is the notices.
 5. It updates the series of ``raft_cluster_alert``, and records each problem in the ledger.
 
@@ -13,7 +14,7 @@ The views and the restart advice read the results from :class:`HealthChecks`.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from msgspec.structs import replace
@@ -31,23 +32,23 @@ from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.alerts.witness import Witness, witness_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER, RECURRING
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
-from raft_exporter.health.checks.needs import LEADERS_REPORT, WORKING_CODE
+from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.history.log_lag import LogHistory
 from raft_exporter.health.history.trends import Trends, probed_writes
+from raft_exporter.health.history.write_periods import SAMPLE_INTERVAL
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.ledger import Ledger
-from raft_exporter.health.verdict.probe_meter import ProbeMeter
 from raft_exporter.health.verdict.verdict import Verdict, judge
 from raft_exporter.health.verdict.vote import Vote
-from raft_exporter.health.verdict.write_history import SAMPLE_INTERVAL, WriteSample, sample_of
-from raft_exporter.health.verdict.write_meter import Measurement, WriteMeter
+from raft_exporter.health.verdict.write_meter import WriteMeter
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
 from raft_exporter.health.voters.standing import (
     MemberFaults,
@@ -82,13 +83,7 @@ class HealthChecks:
         self.absences = Absences()
         self.sidecar = _NOTHING
         """The sidecar's own status, such as its free disk space and its settings, as of the last update."""
-        self.writes = WriteSample(NEVER, None)
-        """Whether the sidecars' last verdict proved that writes work, or that they are blocked."""
-        self.measured: Sequence[Measurement] = ()
-        """The periods of working or blocked writes that the observer has shown at the last update."""
-        self.probe_meter = ProbeMeter()
-        self.probed: Measurement | None = None
-        """The period of working or blocked writes that the write probes have shown at the last update."""
+        self.writes = WriteRecord()
         self.effect = Effect.UNKNOWN
         """The effect of all problems together, according to the last verdict."""
         self._meter = WriteMeter()
@@ -154,15 +149,24 @@ class HealthChecks:
         self, state: ClusterState, now: float, sidecar: SidecarStatus = _NOTHING
     ) -> tuple[list[Problem], list[Problem]]:
         """Check the cluster at the time ``now``. Return the problems that began and ended."""
-        self.sidecar, self._updated_at, self.measured, self.probed = sidecar, now, (), None
+        self.sidecar, self._updated_at = sidecar, now
         try:
-            self._trends.update(state, now, sidecar, paged_at=self.ledger.last_fired(_has_own_page, now))
+            self.writes.measure(probed_writes(state, sidecar.write_probe, now))
+            self._trends.update(
+                state,
+                now,
+                sidecar,
+                self.writes,
+                paged_at=self.ledger.last_fired(_has_own_page, now),
+                outage_paged_at=self.ledger.last_fired(_pages_for_outage, now),
+            )
             inputs = self._check_input(state, now)
             self.findings.update(inputs, self.ledger.open)
             self.maintenance.update(inputs)
             self.absences.update(inputs, self.findings.firing, self.ledger.fired.values())
-            stuck_since = self._trends.state_machine.stuck_since
-            self.measured = self._meter.update(state, now, works=self.writes.work, stuck_since=stuck_since)
+            inference, stuck_since = self.writes.latest.inference, self._trends.state_machine.stuck_since
+            for period in self._meter.update(state, now, inference=inference, stuck_since=stuck_since):
+                self.writes.observe(period, self._unix_offset)
             return self._enter_verdict(inputs)
         # A bug must not end the process. All sidecars see the same cluster, so they would all hit the bug,
         # and exit together.
@@ -193,7 +197,7 @@ class HealthChecks:
         voters = self.voters(state, now)
         vote = Vote(state, self._report(state, voters, now), now)
         probes = probed_writes(state, self.sidecar.write_probe, now)
-        return judge(state, vote, voters, self.findings, self.ledger, probes=probes)
+        return judge(state, vote, voters, self.findings, self.ledger, probes=probes, record=self.writes)
 
     def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return what the sidecars agree on about the cluster, reusing the last update's result if possible.
@@ -244,14 +248,12 @@ class HealthChecks:
         ]
 
     def start_of(self, problem: Problem) -> float:
-        """Return when a problem began. For a problem that blocks writes, that is the start of the outage.
-
-        One outage can consist of several problems. For example, two hosts fail, and return sealed. The
-        sidecar then finds the lost quorum a second time, although no write has worked in between.
-        """
-        began = self.exported.resolutions.outage_start
+        """Return when a problem began. For a problem that blocks writes, that is the start of the outage."""
+        outage = self.writes.outages.last
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
-        return began if is_outage and began is not None else problem.since
+        if is_outage and problem.cause is not RECURRING and outage and outage.end >= problem.since:
+            return outage.start
+        return problem.since
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""
@@ -267,6 +269,11 @@ class HealthChecks:
             if problem.key not in agreed and now - problem.since >= problem.raise_after + _DISSENT_AFTER
         ]
 
+    @property
+    def _unix_offset(self) -> float:
+        """The seconds by which the Unix time is ahead of the sidecar's clock. 0 if that time is unknown."""
+        return self.sidecar.unix_time - self._updated_at if self.sidecar.unix_time else 0.0
+
     def _check_input(self, state: ClusterState, now: float) -> CheckInput:
         """Return the input of the checks at the time ``now``."""
         voter_input = VoterInput.of(state, now)
@@ -277,6 +284,7 @@ class HealthChecks:
             voter_input,
             self.sidecar,
             self._trends,
+            self.writes,
             voters_of(voter_input, self.log, faults),
             faults,
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
@@ -309,28 +317,39 @@ class HealthChecks:
         )
 
     def _enter_verdict(self, inputs: CheckInput) -> tuple[list[Problem], list[Problem]]:
-        """Compute what the sidecars agree on, and update the write history, alerts and problem records.
+        """Compute what the sidecars agree on, and update the record of writes, alerts and problem records.
 
         Return the problems that have begun to fire, and those that have ended.
         """
         state, now = inputs.state, inputs.now
         is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
-        if self._is_quiet(state) and state.all_answer(now) and now - self.writes.at < SAMPLE_INTERVAL:
+        if self._is_quiet(state) and state.all_answer(now) and now - self.writes.latest.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
-            # In a healthy cluster, the only use of a verdict is a sample of the writes every
+            # In a healthy cluster, the only use of a verdict is an entry in the record of writes every
             # ``SAMPLE_INTERVAL``. Skipping the other verdicts saves CPU.
             return [], []
         verdict = self.verdict(state, now)
         self._last = verdict, dict(state.overrides)
-        sees_leader = LEADERS_REPORT not in self.findings.cant_tell.missing_sources
-        self.writes = sample_of(state, verdict, now, sees_leader=sees_leader)
-        self.probed = self.probe_meter.update(verdict, woke_at=state.woke_at)
+        self.writes.enter(
+            verdict.writes,
+            self._unix_offset,
+            woke_at=state.woke_at,
+            reported_starts=_outage_starts(state, verdict),
+        )
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         lost = self._loss_by_isolation(state, now)
         departed = [received.assessment.departed for received in verdict.vote.recent.values()]
-        self.exported.update(notices, witness, lost, now, others=verdict.vote.inhibiting, departed=departed)
-        self.exported.conclude(inputs, verdict, self.probe_meter.latest)
+        self.exported.update(
+            notices,
+            witness,
+            lost,
+            now,
+            others=verdict.vote.inhibiting,
+            departed=departed,
+            probes_failed_at=self.writes.outages.measured_until,
+        )
+        self.exported.conclude(inputs, verdict)
         self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
@@ -349,7 +368,7 @@ class HealthChecks:
         """Return whether no sidecar has a problem or had one lately, and the write probes show no outage."""
         if self.findings.firing or self.findings.pending or self.exported.series or not self.ledger.is_empty:
             return False
-        if self._trends.probes.interrupted_since is not None or self.probe_meter.is_blocked:
+        if self.writes.is_interrupted:
             return False
         return not any(
             received.report.checks or received.assessment.confirming or received.assessment.unverified
@@ -422,7 +441,7 @@ class HealthChecks:
             absences=self.absences.report(now),
             inhibiting=self.exported.inhibiting(now),
             departed=self.exported.departed(state),
-            outage_age=self.exported.resolutions.outage_age(now),
+            outage_age=self.writes.outages.reported_age(now),
             restart_time=self.sidecar.restart_time,
             write_probe=self.sidecar.write_probe,
             expected_voters=state.roster.configured or 0,
@@ -437,6 +456,17 @@ class HealthChecks:
 def _besides_unresponsive(problem: Problem) -> bool:
     """Return whether a problem says that writes fail or may fail, and is not ``leader_unresponsive``."""
     return problem.check.affects_writes and problem.check is not LEADER_UNRESPONSIVE
+
+
+def _outage_starts(state: ClusterState, verdict: Verdict) -> Iterator[float]:
+    """Yield the start of the latest outage according to each other sidecar that knows it."""
+    for peer, received in verdict.vote.fresh.items():
+        if peer != state.node.id and (age := received.assessment.outage_age) is not None:
+            yield received.at - age
+
+
+def _pages_for_outage(problem: Problem) -> bool:
+    return problem.check.affects_writes and problem.pages
 
 
 def _has_own_page(problem: Problem) -> bool:

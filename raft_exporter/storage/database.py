@@ -23,7 +23,7 @@ from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.config.schema import StoreConfig
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError, system_reason
 from raft_exporter.storage.events import Entry
 

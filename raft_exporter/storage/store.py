@@ -17,7 +17,7 @@ from typing import Final
 import msgspec
 
 from raft_exporter.config.schema import StoreConfig
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks

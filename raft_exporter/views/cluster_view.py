@@ -438,7 +438,7 @@ def _health_view(
     current, missing, fired = (*notices.problems, *notices.pending), verdict.missing, health.ledger.fired
     keys = [problem.key for problem in current]
     incidents = {key: main_problem(key, keys, missing) for key in keys}
-    folds = folds_of(current, incidents, is_blocked=verdict.writes is False)
+    folds = folds_of(current, incidents, is_blocked=verdict.writes.work is False)
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
@@ -481,7 +481,7 @@ def _health_view(
         )
         for problem in health.ending(now)
         # While writes still fail, do not show an earlier problem of the same outage as solved.
-        if verdict.writes is not False or not problem.check.affects_writes
+        if verdict.writes.work is not False or not problem.check.affects_writes
     )
     blind = (
         BlindSpot(
@@ -502,7 +502,7 @@ def _health_view(
         unknown=status.doubt.text,
         confirming=tuple(map(view, notices.pending)),
         ending=tuple(ending),
-        writes=verdict.writes,
+        writes=verdict.writes.work,
         blind=tuple(blind),
         unknown_check=status.doubt.check,
         leader=verdict.leader,

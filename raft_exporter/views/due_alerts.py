@@ -17,8 +17,8 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.history.write_periods import Span, union, without
 from raft_exporter.health.problems.inhibition import is_inhibited
-from raft_exporter.health.verdict.write_history import Span, union, without
 from raft_exporter.views.periods import Period, overlapping, pause_at
 
 _SAME_SCRAPE: Final = 5.0

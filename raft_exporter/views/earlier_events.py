@@ -9,8 +9,8 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from raft_exporter.health.checks import ABOUT_WRITES, CHECKS
+from raft_exporter.health.history.write_periods import Span, union
 from raft_exporter.health.verdict.vote import is_most
-from raft_exporter.health.verdict.write_history import Span, union
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.periods import Period
 

@@ -132,7 +132,7 @@ class Exposition:
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
         cluster = self._cluster(verdict, now, small)
         members = self._member_metrics.collect(now, self._wall(), small=small)
-        for metric, samples in chain(cluster, self._writes(verdict, small), members):
+        for metric, samples in chain(cluster, self._writes(small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
         yield from self._exporter(small, url.startswith("https:"))
         yield _internal_errors(url)
@@ -205,7 +205,7 @@ class Exposition:
             metrics.CLUSTER_MEMBERS,
             [((suffrage,), suffrages.count(suffrage) if suffrages else None) for suffrage in Suffrage],
         )
-        quorum, writes = verdict.suspected_quorum, verdict.suspected_writes
+        quorum, writes = verdict.suspected_quorum, verdict.writes
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
         online = quorum.voters_online if quorum and not quorum.voters_unknown else None
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
@@ -224,18 +224,18 @@ class Exposition:
         yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
         yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
-        yield metrics.WRITES, _one(writes)
+        yield metrics.WRITES, _one(False if writes.are_suspected_blocked else writes.work)
         yield metrics.EFFECT, _one(EFFECT_NUMBERS.get(self._health.effect))
 
         blind = {check.name for checks in self._health.missing_sources.values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
-    def _writes(self, verdict: Verdict, small: bool) -> Iterator[Family]:
+    def _writes(self, small: bool) -> Iterator[Family]:
         probe, bounds = self._write_probe(), _FEW_WRITE_BOUNDS if small else BOUNDS
         yield metrics.WRITE_PROBES, [((result,), n) for result, n in probe.totals.items()] if probe else []
         yield metrics.WRITE_PROBE_DURATION, [((), Buckets(probe.durations, bounds))] if probe else []
-        blocked = self._health.probe_meter.blocked_seconds
-        yield metrics.WRITES_BLOCKED, _one(round(blocked, 1)) if verdict.probes.can_tell else []
+        record = self._health.writes
+        yield metrics.WRITES_BLOCKED, _one(round(record.blocked_seconds, 1)) if record.is_measuring else []
 
     def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
         inputs = self._state.inputs

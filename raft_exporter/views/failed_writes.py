@@ -10,7 +10,6 @@ from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.isolation import own_name
-from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
 
@@ -18,8 +17,8 @@ from raft_exporter.health.verdict.verdict import Verdict
 class FailedWrites(Struct, frozen=True):
     """Since when the write probes fail (``since_seconds``), and through which servers.
 
-    Normally, ``through`` has the text "most servers". A sidecar that finds no majority, and gets too few
-    reports from the others, knows only its own probe. In that case, ``through`` names its own server.
+    Normally, ``through`` has the text "most servers". A sidecar that gets too few reports from the others
+    knows only its own probe. In that case, ``through`` names its own server.
     """
 
     through: str
@@ -32,16 +31,14 @@ def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -
     The probes prove a failure in two cases:
 
     - They fail through most servers.
-    - They fail through this server, while this sidecar finds no majority and too few other sidecars report.
+    - They fail through this server, and too few other sidecars report to confirm or refute an outage.
     """
-    own = health.sidecar.write_probe
-    if verdict.probes.failing_since is not None:
-        through, since = "most servers", verdict.probes.failing_since
-    elif verdict.alone and own and own.has_failed:
-        through, since = own_name(state), verdict.vote.now - own.lasted
-    else:
-        return None
-    # If a problem blocks writes, count from the start of that problem, and not from the first failed probe.
-    # On a host that has just returned, the probes began later than the outage.
-    lasting = (each for each in verdict.problems if each.blocks_writes and each.cause is not RECURRING)
-    return FailedWrites(through, verdict.vote.now - min(map(health.start_of, lasting), default=since))
+    own, probes, now = health.sidecar.write_probe, verdict.writes.probes, verdict.vote.now
+    if probes.failing_since is not None:
+        # The record knows the start better than the probes. On a host that has just returned, for example,
+        # they began later than the outage.
+        outage = health.writes.outages.present
+        return FailedWrites("most servers", now - (outage.start if outage else probes.failing_since))
+    if own and own.has_failed and (verdict.alone or probes.suspected_since is not None):
+        return FailedWrites(own_name(state), own.lasted)
+    return None

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
-from raft_exporter.health.verdict.write_history import (
+from raft_exporter.health.history.write_periods import (
     MAX_GAP,
     SAMPLE_INTERVAL,
     Impact,

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from raft_exporter.health.verdict.write_history import MAX_GAP, Impact, Span, union
+from raft_exporter.health.history.write_periods import MAX_GAP, Impact, Span, union
 from raft_exporter.views.due_alerts import DueAlert
 from raft_exporter.views.periods import overlapping
 from raft_exporter.views.times import duration, local_time

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from raft_exporter.health.verdict.write_history import Span, union
+from raft_exporter.health.history.write_periods import Span, union
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 

@@ -13,7 +13,7 @@ from operator import attrgetter, itemgetter
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.health.verdict.write_history import Span
+from raft_exporter.health.history.write_periods import Span
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView

@@ -6,7 +6,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.health.verdict.write_history import WriteHistory, impact, union, without
+from raft_exporter.health.history.write_periods import impact, union, without
+from raft_exporter.health.history.write_record import WriteRecord
 
 _HOUR: Final = 3600.0
 
@@ -22,14 +23,14 @@ class RecentWrites(Struct, frozen=True, order=True):
     state: str
 
 
-def recent_writes(history: WriteHistory, wall: float) -> tuple[RecentWrites, ...]:
+def recent_writes(record: WriteRecord, wall: float) -> tuple[RecentWrites, ...]:
     """Return when writes were accepted or blocked in the hour before ``wall``, oldest first.
 
     The spans are computed as for an incident report. In the gaps between them, the answer is unknown.
     """
     since = wall - _HOUR
-    periods = [period for period in history.periods if period.end > since]
-    measured = [period for period in history.measured if period.end > since]
+    periods = [period for period in record.inferred if period.end > since]
+    measured = [period for period in record.measured if period.end > since]
     blocked, unknown = impact(periods, since, wall, measured)
     spans = {"blocked": blocked, "accepted": without([(since, wall)], union([*blocked, *unknown]))}
     return tuple(sorted(RecentWrites(*span, state) for state, found in spans.items() for span in found))

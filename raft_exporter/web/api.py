@@ -17,7 +17,7 @@ from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS,
 from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
 from raft_exporter.health.advice.restart import RestartAdvice
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars import introductions

@@ -110,7 +110,9 @@ class Story:
         status = self.health.status(self.table, verdict, notices, self.now)
         direct = self.health.exported.for_alertmanager(self.table)
         return SimpleNamespace(
-            **asdict(verdict) | asdict(notices),
+            **asdict(verdict)
+            | asdict(notices)
+            | {"writes": verdict.writes.work, "probes": verdict.writes.probes},
             if_it_fails=verdict.if_it_fails,
             notifications=tuple(each.problem for each in direct if not each.has_ended),
             status=status.word,

@@ -5,7 +5,7 @@ from datetime import datetime
 from math import inf
 
 from lab.judges.emergencies import OUTAGE, RESOLUTION
-from raft_exporter.health.verdict.write_history import union, without
+from raft_exporter.health.history.write_periods import union, without
 
 _LONG_PAUSE = 10.0
 _ROUNDING = 2.0

@@ -4,7 +4,7 @@ import pytest
 
 from lab.judges.history import History
 from lab.writer import Write
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.views.incident import report
 from tests.exam.post_mortem import mistakes
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from lab.home import QUICK, Home
 from raft_exporter.demo.cluster import until
-from raft_exporter.health.verdict.write_history import impact
+from raft_exporter.health.history.write_periods import impact
 from raft_exporter.views.api_responses import WritePeriods
 from tests.integration.scrape import PATIENCE, problems, until_each, until_healthy, until_probed, until_state
 

@@ -20,7 +20,7 @@ from lab.programs import need
 from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module

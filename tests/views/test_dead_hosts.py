@@ -6,7 +6,7 @@ import pytest
 from rich.console import Console
 
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.incident import report

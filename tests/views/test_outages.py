@@ -1,6 +1,6 @@
 """The start of a report: each outage, and the alerts that were due."""
 
-from raft_exporter.health.verdict.write_history import Impact
+from raft_exporter.health.history.write_periods import Impact
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.due_alerts import due_alerts

@@ -1,15 +1,16 @@
 """The strip of the writes has only what the sidecar has evidence for."""
 
-from raft_exporter.health.verdict.write_history import WriteHistory, WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.views.recent_writes import RecentWrites, recent_writes
 
 
 def test_it_has_the_last_hour_and_leaves_out_unknown_time():
-    history = WriteHistory()
-    assert recent_writes(history, 4000) == ()
+    record = WriteRecord()
+    assert recent_writes(record, 4000) == ()
     periods = (0, 100, False), (110, 1000, True), (1010, 1300, False), (2000, 3999, True)
-    history.restore(WritePeriod(*each) for each in periods)
-    assert recent_writes(history, 4000) == (
+    record.restore(WritePeriod(*each) for each in periods)
+    assert recent_writes(record, 4000) == (
         RecentWrites(400, 1000, "accepted"),
         RecentWrites(1010, 1300, "blocked"),
         RecentWrites(2000, 4000, "accepted"),

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.cluster.states import State
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.api_responses import Event

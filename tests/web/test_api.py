@@ -15,7 +15,7 @@ from raft_exporter.cluster.override import FORCED, MAX_SECONDS, Override
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config, StoreConfig
 from raft_exporter.config.schema import AlertmanagerConfig, PrometheusConfig, TelemetryConfig
-from raft_exporter.health.verdict.write_history import WritePeriod
+from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.earlier_reports import converted

@@ -17,7 +17,7 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
-from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
+from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED, STILL_SLOW
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL, of_failure
 from raft_exporter.health.checks.check import Restart
@@ -170,7 +170,7 @@ class _Restart:
         The restart is still refused, because the full disk proves nothing about the quorum.
         """
         had_full_disk = (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(self.state, self.now)
-        if had_full_disk and not self.verdict.writes:
+        if had_full_disk and not self.verdict.writes.work:
             about = TemplateContext.of(
                 self.state.members, self.state.name_of, self.health.sidecar, [self.peer]
             )
@@ -267,7 +267,7 @@ class _Restart:
             return True  # the member's own sidecar confirms that it is down
         # A voter that accepts no connections can still open them, and so may be the new leader. While it is
         # unknown whether writes work, such a voter does not count as out of action.
-        if self.verdict.inferred_writes is None:
+        if self.verdict.writes.inference.work is None:
             return False
         if self._may_be_firewalled():
             return False
@@ -286,7 +286,7 @@ class _Restart:
         """
         state, leader = self.state, self.verdict.leader
         looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
-        if not looks_dead or self.verdict.writes is not False:
+        if not looks_dead or self.verdict.writes.work is not False:
             return False
         if leader is not None:
             return leader != self.peer
@@ -317,15 +317,19 @@ class _Restart:
         """Yield a reason if a fault that is not about ``peer`` forbids its restart.
 
         One such fault is a problem that allows only its own members to restart, such as ``quorum_at_risk``.
-        The other is that the write probes fail through most servers, which forbids the restart of any
-        follower.
+        The other is that the write probes fail, or have just failed and are still slow.
         """
         for problem in self.verdict.problems:
             if problem.peer != self.peer and _forbids_other_restarts(problem):
                 yield self._worded(problem).summary
                 return
-        if self.verdict.probes.fail and self.peer != self.verdict.leader:
+        writes = self.verdict.writes
+        if writes.probes.fail:
             yield "The write probes fail through most servers. Find the cause first."
+        elif writes.probes.suspected_since is not None:
+            yield "No write probe works, so writes may be blocked. Find the cause first."
+        elif writes.inference.work and not writes.work:
+            yield STILL_SLOW
 
     def _risk(self, quorum: Quorum, *, keeps_reserve: bool) -> Iterator[str]:
         """Yield the reasons why too few other voters are known to work while ``peer`` restarts.
@@ -359,7 +363,7 @@ class _Restart:
         without_log = [
             voter
             for voter in counting
-            if health.log.behind.get(voter) is None and verdict.inferred_writes is not False
+            if health.log.behind.get(voter) is None and verdict.writes.inference.work is not False
         ]
         if len(counting) - len(without_log) < needed:
             how = (

@@ -54,7 +54,7 @@ def effect_of(
     ``in_maintenance`` are the members with a maintenance. ``doubts_writes`` is whether the sidecar can't tell
     if writes work. ``has_doubt`` is whether it lacks any proof that the cluster is healthy.
     """
-    if verdict.writes is False:
+    if verdict.writes.work is False:
         return Effect.WRITES_BLOCKED
     if doubts_writes:
         return Effect.UNKNOWN

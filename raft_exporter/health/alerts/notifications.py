@@ -24,7 +24,7 @@ from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import NO_WRITES, Subject
-from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
@@ -269,7 +269,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
     if problem.check.affects_writes or problem.check.delivery.omits_writes_sentence:
         return problem
     sentence, effect = if_no_writes(verdict), ""
-    if verdict.writes and (quorum := verdict.quorum):
+    if verdict.writes.work and (quorum := verdict.quorum):
         behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
         working = min(quorum.voters_online, quorum.voters - behind)
         effect, seats = f"{WRITES_WORK}.", max(quorum.voters, size)
@@ -286,7 +286,7 @@ def if_no_writes(verdict: Verdict) -> str:
     The sentence says that no writes are possible only if a problem shows that. Otherwise, the leader may
     still accept the writes that reach it directly.
     """
-    if verdict.writes is None:
+    if verdict.writes.work is None:
         return "It is unknown whether writes work."
     is_total = any(problem.check.effect == NO_WRITES for problem in verdict.problems)
     return NO_WRITES if is_total else "Writes through most servers fail."
@@ -365,7 +365,7 @@ def _as_suspicion(problem: Problem) -> Problem:
     """Return a problem that no other sidecar confirms, with texts that claim only what this one knows."""
     # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
     # other sidecars do see one, so its summary speaks only for this sidecar.
-    if problem.check is WRITES_UNKNOWN:
+    if problem.check is WRITES_UNKNOWN and problem.cause is not OWN_PROBE_FAILS:
         return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
     if not problem.check.meaning.claims_no_majority:
         return problem

@@ -36,18 +36,18 @@ from raft_exporter.health.alert_timers import (
     WAIT_FOR_DETAILS,
 )
 from raft_exporter.health.alerts.notifications import Notices, if_no_writes
-from raft_exporter.health.alerts.resolution import TEST_ENDED, Resolutions
+from raft_exporter.health.alerts.resolution import TEST_ENDED, resolution_of
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.history.write_record import CALM
 from raft_exporter.health.problems.inhibition import INHIBITING, is_inhibited, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.verdict.vote import is_most
-from raft_exporter.health.verdict.write_meter import Measurement
 
 LABEL_LENGTH: Final = 200
 """The maximum length of a label value, in characters.
@@ -138,7 +138,6 @@ class ExportedAlerts:
         That is the end of its series, plus the ``keep_firing_for`` of its rule. So an entry can outlast its
         series.
         """
-        self.resolutions = Resolutions()
         self._muted_at: dict[Key, float] = {}
         """When each problem was last muted, if that was within the last ``QUIET_AFTER_MUTE`` seconds."""
         self._relayed_since: dict[Key, float] = {}
@@ -147,7 +146,7 @@ class ExportedAlerts:
         The sidecar delays an alert if only another sidecar knows its details. See :func:`_awaits_details`.
         """
         self._outage_at = NEVER
-        """When this sidecar last exported the alert of an outage."""
+        """When this sidecar last exported the alert of an outage, apart from its wait for ``CALM``."""
         self._blind_at: float | None = None
         """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
         self._missed: Set[Key] = set()
@@ -170,6 +169,7 @@ class ExportedAlerts:
         *,
         others: Set[Key],
         departed: Sequence[tuple[str, ...]] = (),
+        probes_failed_at: float = NEVER,
     ) -> None:
         """Start, continue or end each alert series, according to the present problems in ``notices``.
 
@@ -179,6 +179,7 @@ class ExportedAlerts:
           come from the reports: see :meth:`inhibiting`.
         - ``departed`` has, from each report, the ids in the label ``missing`` of that sidecar's
           RaftQuorumAtRisk: see :meth:`departed`.
+        - ``probes_failed_at`` is when the write probes last showed an outage.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
@@ -202,25 +203,23 @@ class ExportedAlerts:
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.inhibiting(now), *self._missed}
         present = {key: _with_inhibition(series, firing, now) for key, series in present.items()}
+        held_until = {key: _held_until(series, present, notices) for key, series in present.items()}
+        if any(each.problem.check.affects_writes and now <= held_until[key] for key, each in present.items()):
+            self._outage_at = now
         self.series = {
-            key: series._replace(held_until=_held_until(series, present, notices))
+            key: series._replace(
+                held_until=max(held_until[key], _until_writes_are_back(series, notices, probes_failed_at))
+            )
             for key, series in present.items()
         }
         self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
             key: series.held_until + series.problem.check.delivery.keep_firing
             for key, series in self.series.items()
         }
-        if any(series.problem.check.affects_writes for series in present.values()):
-            self._outage_at = now
 
-    def conclude(self, inputs: CheckInput, verdict: Verdict, probed: Measurement | None = None) -> None:
-        """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts.
-
-        ``probed`` is the latest outage that the write probes have measured.
-        """
+    def conclude(self, inputs: CheckInput, verdict: Verdict) -> None:
+        """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts."""
         series = {key: _with_doubt(each, verdict, inputs.now) for key, each in self.series.items()}
-        outages = [each.problem for each in series.values() if each.problem.check.is_about_writes]
-        self.resolutions.update(verdict, outages, probed)
         self.series = {key: self._with_texts(each, inputs, verdict) for key, each in series.items()}
 
     def has_suspected(self, now: float) -> bool:
@@ -271,8 +270,8 @@ class ExportedAlerts:
         # notification from the start.
         if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
-        resolution = self.resolutions.of(problem, inputs, verdict) if series.has_ended else ""
-        is_repaired = bool(resolution and verdict.writes)
+        resolution = resolution_of(problem, series.since, inputs, verdict) if series.has_ended else ""
+        is_repaired = bool(resolution and verdict.writes.work)
         weight = Weight(series.weight.level, TextRank.REPAIRED) if is_repaired else series.weight
         return series._replace(resolution=resolution, weight=weight)
 
@@ -349,7 +348,7 @@ def _with_doubt(series: AlertSeries, verdict: Verdict, now: float) -> AlertSerie
     That keeps the alert of an outage exported while writes may still fail. Some set-ups can never prove that
     writes work. So ``doubted_at`` advances only for ``OUTAGE_HELD`` seconds after the problem has ended.
     """
-    is_open = not verdict.writes and now - series.fired_at < OUTAGE_HELD
+    is_open = not verdict.writes.work and now - series.fired_at < OUTAGE_HELD
     return series._replace(doubted_at=now) if is_open else series
 
 
@@ -382,6 +381,25 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     return max(after_repair, series.since + SHORTEST_OUTAGE_ALERT)
 
 
+def _until_writes_are_back(series: AlertSeries, notices: Notices, probes_failed_at: float) -> float:
+    """Return until when the page about an outage stays, because the write probes have lately failed.
+
+    The page stays until they have worked for ``CALM``, and then for the usual ``OUTAGE_HELD``. For example,
+    writes work for 30 s during a repair, and then fail again. The pager gets one page for both outages, and
+    does not hear that writes work in the middle of the second one.
+
+    The result is ``NEVER`` for any other series, and while another page is due, which this one could inhibit.
+    """
+    key = series.problem.key
+    if not (series.problem.check.is_about_writes and series.is_delivered):
+        return NEVER
+    if any(
+        each.pages and each.notifies and each.key != key for each in (*notices.problems, *notices.suspected)
+    ):
+        return NEVER
+    return probes_failed_at + CALM + OUTAGE_HELD
+
+
 def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:
     """Return until when to export a ticket that is inhibited, and that itself inhibits other alerts.
 
@@ -411,14 +429,17 @@ def _is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
     - If no sidecar can tell whether a problem has ended (it is "unverified"), each sidecar sends it.
     - A problem that this sidecar only suspects is sent only if no other sidecar has ever answered. Without
       Prometheus, nothing would overrule a wrong suspicion.
-    - ``writes_unknown`` is sent only if the sidecars of most voters have that problem.
+    - ``writes_unknown`` is sent only if the sidecars of most voters have that problem. If its cause is this
+      sidecar's write probe, it counts as a suspicion.
     """
     problem = series.problem
+    is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
+    if problem.cause is OWN_PROBE_FAILS:
+        return is_only_sidecar
     if problem.check is WRITES_UNKNOWN:
         return state.knows_members and is_most(len(problem.sidecars), len(state.members.voters))
     if series.is_suspicion:
         is_mere_isolation = not problem.sidecars
-        is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
         return is_only_sidecar and not (is_mere_isolation or series.has_ended)
     # ``own`` means that this sidecar has found the problem itself, and ``sidecars`` are those that have voted
     # for it. The two can differ, because a vote for ``quorum_lost`` can count as a vote for ``no_leader``. So

@@ -76,7 +76,7 @@ class Repairs:
         # those alerts firing. A recorded repair would make the rules ignore those samples, so forget it.
         if verdict.alone:
             self._seen_at = dict.fromkeys(Repair, NEVER)
-        elif has_ended and verdict.writes:
+        elif has_ended and verdict.writes.work:
             self._seen_at[Repair.WRITES] = now
             if now - self._tolerant_since >= SETTLES_IN:
                 self._seen_at[Repair.TOLERANCE] = now

@@ -38,6 +38,11 @@ REMOVED: Final = "The cluster has removed this node. Run raft-exporter health on
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
+_SUSPECTED: Final = (
+    "Writes may be blocked: no write probe works, and too few other sidecars report to confirm that. Try a "
+    "write through another server, and run raft-exporter doctor."
+)
+STILL_SLOW: Final = "Writes have just failed, and are still slow. They may fail again."
 _ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
 """The advice at a new sidecar that does not know the members, although the other sidecars contact it.
 
@@ -111,7 +116,7 @@ def status_of(
         state, sidecar, verdict, notices, now, failed_checks=failed_checks, was_well=was_well
     )
     doubt = about_writes or next(others, None)
-    if verdict.writes is False or Severity.CRITICAL in severities:
+    if verdict.writes.work is False or Severity.CRITICAL in severities:
         word = str(Severity.CRITICAL)
     elif severities and not about_writes:
         word = str(Severity.WARNING)
@@ -172,7 +177,11 @@ def _doubts_about_writes(
             "Run raft-exporter health on the hosts of the other voters. If they can't return, run "
             "raft-exporter recovery-plan."
         )
-    if verdict.writes is None:
+    if verdict.writes.probes.suspected_since is not None:
+        yield Doubt(_SUSPECTED)
+    if verdict.writes.work is None and verdict.writes.inference.work:
+        yield Doubt(STILL_SLOW)
+    if verdict.writes.work is None:
         yield from (
             Doubt(problem.summary, problem.check.name)
             for problem in notices.problems

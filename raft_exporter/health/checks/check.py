@@ -22,6 +22,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
@@ -84,6 +85,7 @@ class CheckInput:
     """The members, the leader and the reports, in the form that ``health/voters`` reads."""
     sidecar: SidecarStatus
     trends: Trends
+    writes: WriteRecord
     voters: Mapping[str, Voter]
     """For each voter, by id: whether the cluster can rely on it.
 

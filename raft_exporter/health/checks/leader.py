@@ -1,6 +1,7 @@
 """The checks of the leader: the cluster has none, or the leader accepts no writes. Each of them pages.
 
-``writes_unknown`` is here too: it pages if no sidecar can tell whether there is a leader.
+``writes_unknown`` is here too: it pages if no sidecar can tell whether there is a leader, or whether a
+failing write probe speaks for the cluster.
 """
 
 from __future__ import annotations
@@ -103,18 +104,21 @@ def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
     There are three cases: new leaders keep failing within seconds; short interruptions keep recurring; or the
     leader is simply missing. The first two cases fire at once, because ``health/history`` reports them only
     after they have lasted for a while.
+
+    A sidecar that can't ask its own server takes the missing leader from the write probes. For example, two
+    servers have certificates of a wrong CA, and the third one answers each probe with "no leader".
     """
     quorum = inputs.quorum
     if quorum is None or quorum.lost:
         return
     since = inputs.trends.elections.changing_since or inputs.leader.missing_since
     is_overdue = since is not None and inputs.now - since >= inputs.state.thresholds.no_leader_after
-    recurring_since = inputs.trends.interruptions.recurring_since
+    recurring_since, probes = inputs.trends.interruptions.recurring_since, inputs.writes.probes
     if _leaders_keep_failing(inputs):
         yield _why_no_leader(inputs)._replace(since=since, raise_after=0.0)
     elif recurring_since is not None and not is_overdue:
         yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING)
-    elif since is not None:
+    elif since is not None or (probes.fail and probes.is_leaderless):
         yield _why_no_leader(inputs)._replace(since=since)
 
 
@@ -289,18 +293,25 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
 
     For example, a server that has lost its encryption key has a healthy Raft, but refuses all writes.
 
+    The sidecar's own node must name the leader. If only a report names it, the sidecar does not know when it
+    was elected, and would blame a successor that has just taken over.
+    """
+    since, leader = inputs.writes.probes.failing_since, inputs.leader.id
+    if leader is not None and leader in inputs.state.members and _is_no_failover(inputs, since):
+        yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
+
+
+def _is_no_failover(inputs: CheckInput, since: float | None) -> bool:
+    """Return whether write probes that fail ``since`` a time have failed for longer than a failover.
+
     After an election or another outage, the leader first gets ``_TAKES_OVER`` seconds. Otherwise, the last
     second of a long outage would page again.
+
+    The caller's finding then fires at once. A pending finding would start the timer that all causes of its
+    check share. If another cause appeared during the wait, it would take over that timer, and fire too early.
     """
-    since, leader = inputs.trends.probes.failing_since, inputs.voter_input.any_leader
-    if since is None or leader is None or leader not in inputs.state.members:
-        return
     free_since = max(inputs.state.node.leader_since, inputs.other_outage_at)
-    # Wait here, and then yield a finding that fires at once. A pending finding would start the timer that all
-    # causes of this check share. If another cause appeared during the wait, it would take over that running
-    # timer, and fire too early.
-    if inputs.now - since >= _FAILOVER and inputs.now - free_since >= _TAKES_OVER:
-        yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
+    return since is not None and inputs.now - since >= _FAILOVER and inputs.now - free_since >= _TAKES_OVER
 
 
 def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:
@@ -355,7 +366,7 @@ def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
     """
     node = inputs.state.node
     if finding.cause is PROBES_FAIL:
-        return inputs.trends.probes.work or not inputs.trends.probes.is_on
+        return inputs.writes.probes.work or not inputs.writes.probes.is_on
     if finding.cause is _NO_COMMITS:
         return has_commits(inputs, finding)
     if finding.cause in {None, _AUDIT, _API_DOWN}:
@@ -479,9 +490,36 @@ _UNTRUSTED: Final = Cause(
     "The sidecar does not trust the server's certificate, so no sidecar can see a leader. Writes may be "
     "blocked.",
 )
+OWN_PROBE_FAILS: Final = Cause(
+    "own_probe_fails",
+    "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
+    "the write probe. Read the leader's log, and check its disk. Do not restart a server without knowing "
+    "the cause.",
+    "Writes through {member} fail, and no sidecar sees them work elsewhere. Writes may be blocked.",
+)
 
 
 def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if this sidecar has a reason to doubt writes, and no other check explains it."""
+    return islice(chain(_own_probe_fails(inputs), _sees_no_leader(inputs)), 1)
+
+
+def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if this sidecar's write probe keeps failing, and too few others report to judge that.
+
+    For example, the only sidecar watches a follower, and the leader's disk hangs. The Prometheus rule pages,
+    unless it scrapes another sidecar that sees a working cluster.
+    """
+    own, since = inputs.sidecar.write_probe, inputs.writes.probes.suspected_since
+    if inputs.outage_is_named:
+        return
+    if own and own.has_failed and own.is_received and _is_no_failover(inputs, since):
+        yield Finding(
+            since=since, raise_after=0.0, cause=OWN_PROBE_FAILS, members=(inputs.state.node.id or "",)
+        )
+
+
+def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if no sidecar names a leader, and no other check explains why.
 
     For example, all servers are sealed, or they all reject the sidecars' token.
@@ -539,7 +577,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",
     condition=_writes_unknown,
-    causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED),
+    causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),
 )

@@ -8,6 +8,7 @@ then pauses for 7 s. ``no_leader`` pages if they recur.
 from __future__ import annotations
 
 from collections import deque
+from math import inf
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER
@@ -49,7 +50,9 @@ class Interruptions:
         self.recurring_since: float | None = None
         """When the first of the recurring interruptions began. None if interruptions do not recur."""
 
-    def update(self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER) -> None:
+    def update(
+        self, since: float | None, now: float, voters: int, *, paged_at: float = NEVER, quick_at: float = inf
+    ) -> None:
         """Record whether writes are interrupted at the time ``now``.
 
         ``since`` is the start of the present interruption, or None without one. ``voters`` is the number of
@@ -58,11 +61,15 @@ class Interruptions:
         ``paged_at`` is when a different check last paged for an outage. Only interruptions that began after
         that time count toward a new page. For example, a leader's disk keeps hanging, and ``leader_stalled``
         pages. A page about the same interruptions would outlast that one, and would arrive after the repair.
+
+        If only the write probes show the interruption, ``quick_at`` is their last quick success. Without such
+        a success since the previous interruption, the two count as one. For example, if each write takes 3 s,
+        the probes seem interrupted again and again, although writes are only slow.
         """
         spans = self._spans
         if since is not None:
             start = since
-            while spans and start - spans[-1][1] < _SHORTEST:
+            while spans and (start - spans[-1][1] < _SHORTEST or quick_at < spans[-1][1]):
                 start = min(start, spans.pop()[0])
             spans.append((start, now))
         is_new = self.recurring_since is None

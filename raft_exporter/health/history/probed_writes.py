@@ -1,18 +1,22 @@
-"""Whether writes work, according to the write probes of all sidecars.
+"""Counts the write probes of all sidecars. The result is the measurement in the record of writes.
 
-Each sidecar probes only its own server, and reports the result. This module counts those results. The
-verdict, the page about a leader that serves no writes, and the window of interruptions all use that count.
+Each sidecar probes only its own server, and reports the result. This module decides which of those results
+speak for the cluster, and whether they are enough to show an outage.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.states import NEVER
+
+_QUICK: Final = 1.0
+"""Seconds within which a write counts as quick. Between distant regions, a write needs up to 0.7 s."""
 
 
 class ProbedWrites(Struct, frozen=True):
@@ -23,20 +27,29 @@ class ProbedWrites(Struct, frozen=True):
 
     is_on: bool = False
     """At least one sidecar has the write probe turned on, even if its result is "can't tell"."""
-    work: bool = False
-    """More probes work than fail or are slow."""
+    can_tell: bool = False
+    """At least one probe that speaks for the cluster works, fails or is slow."""
     failing_since: float | None = None
     """Since when the probes through most voters fail."""
     interrupted_since: float | None = None
-    """Since when the probes through most voters fail or are slow."""
+    """Since when the probes through most voters fail, or have waited for over 2 s."""
+    suspected_since: float | None = None
+    """Since when probes fail and none works, while the reports that could confirm or refute that are missing.
+
+    For example, the cluster has only one sidecar. Its server may be the only one that fails.
+    """
     none_works_since: float | None = None
-    """Since when at least one probe fails or is slow, while no probe through any other voter works."""
+    """Since when no probe works, and at least one fails or is slow, even if no server receives it."""
+    is_leaderless: bool = False
+    """A server says that it has no leader, no sidecar sees one, and no probe works."""
     worked: tuple[float, float] | None = None
     """Two times about the probes that work at present, or None if no probe works.
 
     The first is the earliest time since which one of them has been working. The second is the time of the
     latest successful write.
     """
+    quick_at: float = NEVER
+    """The latest quick success among the probes that work at present. ``NEVER`` if all of them were slow."""
 
     @property
     def fail(self) -> bool:
@@ -44,9 +57,14 @@ class ProbedWrites(Struct, frozen=True):
         return self.failing_since is not None
 
     @property
-    def can_tell(self) -> bool:
-        """Whether any probe works, fails or is slow."""
-        return self.worked is not None or self.none_works_since is not None
+    def work(self) -> bool:
+        """Whether a probe works, and the others show no interruption."""
+        return self.worked is not None and self.interrupted_since is None
+
+    @property
+    def are_slow(self) -> bool:
+        """Whether the probes have results, and these are not those of a cluster that writes quickly."""
+        return self.interrupted_since is not None or (self.worked is not None and self.quick_at == NEVER)
 
 
 class VoterProbe(NamedTuple):
@@ -61,7 +79,7 @@ class VoterProbe(NamedTuple):
     worked_at: float | None
     leads: bool
     is_out: bool
-    """The voter's server is down, sealed or isolated. So its failed probe says nothing about the cluster."""
+    """The voter's server is sealed or isolated, or its API does not answer. That explains a failed probe."""
 
     @classmethod
     def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> VoterProbe:
@@ -70,45 +88,14 @@ class VoterProbe(NamedTuple):
         return cls(state, at - state.lasted, worked_at, leads, is_out)
 
 
-def counted(reported: Sequence[VoterProbe | None], voters: int) -> ProbedWrites:
+def counted(
+    reported: Sequence[VoterProbe | None], voters: int, *, is_leaderless: bool = False
+) -> ProbedWrites:
     """Combine the write probes of the voters into one result for the cluster.
 
     ``reported`` has one item for each voter whose sidecar reports, and None if that sidecar has no probe.
-    ``voters`` is the number of all voters.
-    """
-    probes = [probe for probe in reported if probe is not None]
-    if not probes:
-        return ProbedWrites()
-    working = [probe for probe in probes if probe.state.result is WriteResult.WORKED]
-    troubled = [probe for probe in probes if probe.state.result is WriteResult.FAILED]
-    failing = [probe for probe in troubled if probe.state.has_failed]
-    abstentions = len(reported) - len(working) - len(troubled)
-    last_success = max((probe.worked_at or probe.since for probe in working), default=None)
-    return ProbedWrites(
-        is_on=True,
-        work=len(working) > len(troubled),
-        failing_since=_since_most(failing, voters, abstentions),
-        interrupted_since=_since_most(troubled, voters, abstentions),
-        none_works_since=_start(troubled) if troubled and not working else None,
-        worked=None if last_success is None else (min(probe.since for probe in working), last_success),
-    )
-
-
-def _since_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> float | None:
-    """Return when the outage began that the ``failing`` probes show. None if too few of them fail.
-
-    :func:`_are_most` decides how many failing probes show an outage. The probes that have failed for longest
-    count first.
-    """
-    oldest_first = sorted(failing, key=lambda probe: probe.since)
-    for count in range(1, len(failing) + 1):
-        if _are_most(oldest_first[:count], voters, abstentions):
-            return _start(oldest_first[:count])
-    return None
-
-
-def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> bool:
-    """Return whether these failures show that the cluster takes no writes.
+    ``voters`` is the number of all voters. ``is_leaderless`` is whether a server says that it has no leader,
+    and no sidecar sees one.
 
     A sidecar abstains if it has no probe, or if its probe proves nothing about writes. The majority is
     counted without the sidecars that abstain. So if only two of five sidecars have the probe, their failures
@@ -117,12 +104,70 @@ def _are_most(failing: Sequence[VoterProbe], voters: int, abstentions: int) -> b
     A sidecar that sends no report does not abstain, because it may belong to a working majority from which
     this sidecar is cut off.
     """
-    if len(failing) >= majority(voters):
-        return True
+    probes = [probe for probe in reported if probe is not None]
+    if not probes:
+        return ProbedWrites()
+    working = [probe for probe in probes if probe.state.result is WriteResult.WORKED]
+    unsuccessful = [probe for probe in probes if probe.state.result is WriteResult.FAILED]
+    troubled = [probe for probe in unsuccessful if _speaks_for_cluster(probe, any_works=bool(working))]
+    failing = [probe for probe in troubled if probe.state.has_failed]
+    silent = voters - len(reported)
+    count = _Count(voters, len(working) + len(troubled) + silent, is_leaderless and not working)
+    failing_since = count.since_most(failing)
     unexplained = [probe for probe in failing if not probe.is_out]
-    if len(unexplained) == 1 and not unexplained[0].leads:
-        return False  # one follower may just be unable to forward its requests
-    return bool(unexplained) and len(unexplained) >= majority(voters - abstentions)
+    is_suspected = bool(unexplained and silent) and not working and failing_since is None
+    successes = [(probe.worked_at or probe.since, probe.state.took or 0.0) for probe in working]
+    return ProbedWrites(
+        is_on=True,
+        can_tell=bool(working or troubled),
+        failing_since=failing_since,
+        interrupted_since=count.since_most(troubled),
+        suspected_since=_start(unexplained) if is_suspected else None,
+        none_works_since=_start(unsuccessful) if unsuccessful and not working else None,
+        is_leaderless=count.is_leaderless,
+        worked=(min(probe.since for probe in working), max(successes)[0]) if working else None,
+        quick_at=max((at for at, took in successes if took <= _QUICK), default=NEVER),
+    )
+
+
+def _speaks_for_cluster(failed: VoterProbe, *, any_works: bool) -> bool:
+    """Return whether a failed probe is evidence about the cluster, and not only about its own server.
+
+    A running, unsealed server must have received the probe. If the server's API does not answer at all, that
+    is uncertain: the server may hang with the others, or a firewall may drop the sidecar's requests. Such a
+    probe counts only while no other probe works.
+    """
+    return failed.state.is_received and not (failed.is_out and any_works)
+
+
+class _Count(NamedTuple):
+    """Decides how many failed probes show an outage. ``voting`` are the ``voters`` that do not abstain."""
+
+    voters: int
+    voting: int
+    is_leaderless: bool
+
+    def since_most(self, failing: Sequence[VoterProbe]) -> float | None:
+        """Return when the outage began that the ``failing`` probes show. None if too few of them fail.
+
+        The probes that have failed for longest count first.
+        """
+        oldest_first = sorted(failing, key=lambda probe: probe.since)
+        for count in range(1, len(failing) + 1):
+            if self._are_most(oldest_first[:count]):
+                return _start(oldest_first[:count])
+        return None
+
+    def _are_most(self, failing: Sequence[VoterProbe]) -> bool:
+        """Return whether these failures show that the cluster takes no writes."""
+        if len(failing) >= majority(self.voters):
+            return True
+        if self.is_leaderless:
+            return len(failing) >= majority(self.voting)  # the missing leader explains them all
+        unexplained = [probe for probe in failing if not probe.is_out]
+        if len(unexplained) == 1 and not unexplained[0].leads:
+            return False  # one follower may just be unable to forward its requests
+        return len(unexplained) >= majority(self.voting)
 
 
 def _start(failing: Sequence[VoterProbe]) -> float:

@@ -7,6 +7,7 @@ here. This is the only module of its folder that reads the cluster state.
 from __future__ import annotations
 
 from collections import deque
+from math import inf
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role, Sign, Timer, WriteProbeState
@@ -18,15 +19,20 @@ from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
 from raft_exporter.health.history.interruptions import Interruptions
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
+from raft_exporter.health.history.outages import Outage
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.certificates import CertificateHistory
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 
 CHURN: Final = 900.0
 """The window, in seconds, in which leader changes are counted."""
+
+_AROUND_OUTAGE: Final = 10.0
+"""Seconds before and after an outage in which a leader change still belongs to it."""
 
 _DROPPING: Final = 60.0
 """Seconds for which the problem lasts after the Go observer has reported dropped observations."""
@@ -51,9 +57,9 @@ class Growth:
             self._times.popleft()
         return len(self._times)
 
-    def forget(self) -> None:
-        """Forget the growth so far, so that only later growth counts."""
-        self._times.clear()
+    def forget(self, start: float, end: float) -> None:
+        """Forget the growth between two times."""
+        self._times = deque(at for at in self._times if not start <= at <= end)
 
 
 class Trends:
@@ -64,7 +70,6 @@ class Trends:
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
-        self.probes = ProbedWrites()
         self.interruptions = Interruptions()
         self.rejoin = Rejoin()
         self.voters = VoterCounts()
@@ -100,16 +105,21 @@ class Trends:
         return self._disk.can_judge
 
     def update(
-        self, state: ClusterState, now: float, sidecar: SidecarStatus, *, paged_at: float = NEVER
+        self,
+        state: ClusterState,
+        now: float,
+        sidecar: SidecarStatus,
+        writes: WriteRecord,
+        *,
+        paged_at: float = NEVER,
+        outage_paged_at: float = NEVER,
     ) -> None:
         """Update all histories at the time ``now``.
 
-        ``paged_at`` is when a check last paged for an outage: see :meth:`Interruptions.update`.
+        ``paged_at`` is when a check other than ``no_leader`` last paged for an outage: see
+        :meth:`Interruptions.update`. ``outage_paged_at`` is the same for any check.
         """
-        # While this node is isolated, the count of leader changes is not updated. If the node's counter has
-        # grown in that time, that counts as one change when the isolation ends.
-        if not state.isolated:
-            self.leader_changes = self._leader_changes.within(CHURN, state.node.leader_changes_total, now)
+        self._count_leader_changes(state, now, writes.outages.last, outage_paged_at)
         self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
@@ -126,18 +136,41 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
-        self.probes = probed_writes(state, sidecar.write_probe, now)
         leader = leadership(state, now)
-        starts = _unserved_since(state, leader, now), self.probes.interrupted_since
-        since = min((start for start in starts if start is not None), default=None)
-        self.interruptions.update(since, now, len(state.members.voters), paged_at=paged_at)
-        if self.interruptions.recurring_since is not None:
-            # The page about recurring interruptions explains these leader changes. Forget them, so that no
-            # ticket about frequent leader changes follows.
-            self._leader_changes.forget()
-        self._update_members(state, leader, now)
+        unserved_since = _unserved_since(state, leader, now)
+        starts = unserved_since, writes.probes.interrupted_since
+        self.interruptions.update(
+            min((start for start in starts if start is not None), default=None),
+            now,
+            len(state.members.voters),
+            paged_at=paged_at,
+            quick_at=writes.quick_at if unserved_since is None else inf,
+        )
+        self._update_members(state, leader, writes.probes, now)
 
-    def _update_members(self, state: ClusterState, leader: Leadership, now: float) -> None:
+    def _count_leader_changes(
+        self, state: ClusterState, now: float, outage: Outage | None, outage_paged_at: float
+    ) -> None:
+        """Update ``leader_changes``, without the changes that a page has explained.
+
+        Otherwise, a ticket about frequent leader changes would follow the repair. For example, the disks of
+        all servers are full, and the leader changes six times during that outage.
+        """
+        changes = self._leader_changes
+        # While this node is isolated, the count of leader changes is not updated. If the node's counter has
+        # grown in that time, that counts as one change when the isolation ends.
+        if state.isolated:
+            return
+        changes.within(CHURN, state.node.leader_changes_total, now)
+        if self.interruptions.recurring_since is not None:
+            changes.forget(NEVER, now)
+        elif outage and outage_paged_at >= outage.start:
+            changes.forget(outage.start - _AROUND_OUTAGE, outage.end + _AROUND_OUTAGE)
+        self.leader_changes = changes.within(CHURN, state.node.leader_changes_total, now)
+
+    def _update_members(
+        self, state: ClusterState, leader: Leadership, probes: ProbedWrites, now: float
+    ) -> None:
         node = state.node
         restarted = bool(leader.exists) and may_have_restarted(state, leader.id, now)
         self.elections.count_changes(node.leader_changes_total, now)
@@ -145,7 +178,7 @@ class Trends:
         # A leader that is active by its own report serves the clients that reach it directly. So it counts as
         # serving even if the requests through this node fail.
         serves = not opinion.requests_fail or state.reports.leader(state.thresholds, now) is not None
-        if self.probes.fail and self.probes.worked is None:
+        if probes.fail and probes.worked is None:
             serves = False
         self.elections.update(leader, node.leader_since, now, may_have_restarted=restarted, serves=serves)
         reports = state.reports.credible(state.thresholds, now)
@@ -173,18 +206,24 @@ def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) 
     """
     if state.was_removed or state.identities.is_outsider:
         return ProbedWrites()
-    reports, voters = state.reports.latest(), state.members.voters
+    voters = [voter.server.id for voter in state.members.voters]
+    reports = {
+        peer: received
+        for peer, received in state.reports.latest().items()
+        if peer in voters and now - received.at < state.thresholds.gone_after
+    }
     probes: list[VoterProbe | None] = []
-    for peer in (voter.server.id for voter in voters):
-        if peer == state.node.id:
-            leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
-            probes.append(VoterProbe.of(own, now, leads=leads, is_out=is_out) if own else None)
-        elif peer in reports and now - reports[peer].at < state.thresholds.gone_after:
-            received = reports[peer]
-            report, probe = received.report, received.assessment.write_probe
-            leads, is_out = report.leads, report.api_down or report.sealed or report.isolated
-            probes.append(VoterProbe.of(probe, received.at, leads=leads, is_out=is_out) if probe else None)
-    return counted(probes, len(voters))
+    if state.node.id in voters:
+        leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
+        probes.append(VoterProbe.of(own, now, leads=leads, is_out=is_out) if own else None)
+    for received in reports.values():
+        report, probe = received.report, received.assessment.write_probe
+        leads, is_out = report.leads, report.api_down or report.sealed or report.isolated
+        probes.append(VoterProbe.of(probe, received.at, leads=leads, is_out=is_out) if probe else None)
+    leader = leadership(state, now)
+    is_named = leader.exists or any(received.leader for received in reports.values())
+    is_missed = leader.exists is False or any(each.assessment.leaderless for each in reports.values())
+    return counted(probes, len(voters), is_leaderless=is_missed and not is_named)
 
 
 def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:

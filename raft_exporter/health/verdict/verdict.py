@@ -6,22 +6,25 @@ vote and the ledger. The verdict has only facts: ``alerts/notifications.py`` add
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.leadership import leadership, may_have_restarted
+from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
 from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.checks.leader import NO_LEADER, PROBES_FAIL, RECURRING, SHORT_LIVED, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, RECURRING, SHORT_LIVED, WRITES_UNKNOWN
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.inference import infer, leader_commits
 from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
@@ -38,15 +41,8 @@ class Verdict(Struct, frozen=True, kw_only=True):
 
     leader: str | None
     has_leader: bool | None
-    writes: bool | None
-    """Whether clients can write through most servers. None if the sidecar can't tell."""
-    inferred_writes: bool | None
-    """Whether writes work by all evidence except the write probes. None if that evidence is not enough.
-
-    The restart advice reads this instead of ``writes``. While writes are blocked, the advice allows some
-    restarts that it otherwise forbids. A failing write probe alone must not be enough to allow them.
-    """
-    probes: ProbedWrites
+    writes: Writes
+    """Whether clients can write through most servers, as an entry for the record of writes."""
     quorum: Quorum | None
     """The numbers of voters, and the failure tolerance. None if the members are unknown."""
     voters: Mapping[str, Voter]
@@ -70,12 +66,6 @@ class Verdict(Struct, frozen=True, kw_only=True):
     Normally, it equals ``quorum``. If this sidecar finds no majority, and too few other sidecars report to
     confirm that (``alone``), it is the quorum as this sidecar sees it by itself.
     """
-    suspected_writes: bool | None
-    """Whether writes work, as the metrics export it.
-
-    Normally, it equals ``writes``. If this sidecar finds no majority, and too few other sidecars report to
-    confirm that (``alone``), it follows from what this sidecar sees by itself.
-    """
     vote: Vote
 
     @property
@@ -89,7 +79,7 @@ class Verdict(Struct, frozen=True, kw_only=True):
         The text is empty if the member is not online, if writes already fail, or if the effect is unknown.
         """
         member, quorum = state.members[peer], self.quorum
-        if quorum is None or quorum.lost or self.writes is False or self.alone:
+        if quorum is None or quorum.lost or self.writes.work is False or self.alone:
             return ""
         if member.removed or {member.detected.state, state.shown_state(peer)} != {State.ONLINE}:
             return ""
@@ -118,12 +108,14 @@ def judge(
     ledger: Ledger,
     *,
     probes: ProbedWrites,
+    record: WriteRecord,
 ) -> Verdict:
     """Return what the sidecars agree on at the time of the vote.
 
     This changes no state, so any request can call it.
 
-    ``own_voters`` and ``findings`` are what this sidecar sees by itself. The steps are:
+    ``own_voters`` and ``findings`` are what this sidecar sees by itself. ``probes`` is what the write
+    probes show at the time of the vote. The steps are:
 
     1. Take the problems on which the sidecars agree, and their agreed rating of each voter.
     2. Drop each claim that lacks proof. Without proof of a lost quorum, the sidecar is ``alone``.
@@ -144,7 +136,7 @@ def judge(
         }
     is_denied = False
     if no_leader := proven.get(_NO_LEADER):
-        commits = bool(vote.leader and quorum and _leader_commits(vote, voters, quorum.quorum))
+        commits = bool(vote.leader and quorum and leader_commits(vote, voters, quorum.quorum))
         # The page about recurring interruptions keeps firing between two interruptions, but writes work in
         # that time.
         if no_leader.cause is RECURRING:
@@ -160,16 +152,21 @@ def judge(
     leader = None if alone or is_denied else vote.leader
     suspected = _suspected(vote, findings, alone=alone)
     has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
-    is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
-    inferred = _writes(vote, voters, quorum, [*proven.values()], has_leader=is_led)
-    # Failing write probes overrule any inference that writes work.
-    writes = False if probes.fail else inferred
+    inference = infer(
+        state,
+        vote,
+        findings,
+        voters=voters,
+        quorum=quorum,
+        problems=(*problems, *pending),
+        suspected=suspected,
+        has_leader=has_leader,
+        alone=alone,
+    )
     return Verdict(
         leader=leader,
         has_leader=has_leader,
-        writes=writes,
-        inferred_writes=inferred,
-        probes=probes,
+        writes=record.entry(probes, inference, now),
         quorum=quorum,
         voters=voters,
         problems=problems,
@@ -177,7 +174,6 @@ def judge(
         alone=alone,
         suspected=suspected,
         suspected_quorum=quorum_of(voter_input, own_voters) if alone else quorum,
-        suspected_writes=_suspected_writes(suspected) if alone and not probes.fail else writes,
         vote=vote,
     )
 
@@ -250,10 +246,6 @@ def _suspected(vote: Vote, findings: Findings, *, alone: bool) -> tuple[Problem,
     )
 
 
-def _suspected_writes(suspected: Iterable[Problem]) -> bool | None:
-    return False if any(problem.check.affects_writes for problem in suspected) else None
-
-
 def _has_leader(
     state: ClusterState, leader: str | None, problems: Iterable[Problem], now: float
 ) -> bool | None:
@@ -266,68 +258,3 @@ def _has_leader(
     # its leader, the vote has not accepted that member, so the result is unknown.
     own = leadership(state, now)
     return (own.exists and own.id not in state.members) or None
-
-
-def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
-    """Return whether the member that the sidecars name as the leader may have restarted, and answers again.
-
-    A restarted server is only a follower, but the others name it as their leader until the next election.
-
-    The result is False while this sidecar can't connect to that member. The reason can then be a firewall
-    that affects only this host, and the member may still lead.
-    """
-    is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
-    return is_back and may_have_restarted(state, vote.leader, vote.now)
-
-
-def _may_not_be_active(vote: Vote, voters: Mapping[str, Voter]) -> bool:
-    """Return whether a new leader may not serve writes yet.
-
-    That is so if a voter is missing, the leader's API does not answer, and no check has explained that yet.
-    If the previous leader is frozen, the new one can need 15 s from its election to the first write.
-    """
-    received = vote.credible.get(vote.leader or "")
-    if received is None or not received.report.api_down:
-        return False
-    is_explained = any(peer == vote.leader for _, peer in received.report.checks)
-    return not is_explained and any(voter.absence for voter in voters.values())
-
-
-def _writes(
-    vote: Vote,
-    voters: Mapping[str, Voter],
-    quorum: Quorum | None,
-    problems: Sequence[Problem],
-    *,
-    has_leader: bool | None,
-) -> bool | None:
-    """Return whether writes work, by all evidence except the write probes.
-
-    Both True and False need proof. Without proof, the result is None.
-    """
-    firing = (problem for problem in problems if problem.phase is Phase.FIRING)
-    if any(problem.blocks_writes and problem.cause is not PROBES_FAIL for problem in firing):
-        return False
-    is_doubted = any(problem.check.affects_writes and problem.cause is not RECURRING for problem in problems)
-    if quorum is None or not has_leader or is_doubted:
-        return None
-    return _leader_commits(vote, voters, quorum.quorum) or None
-
-
-def _leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool:
-    """Return whether the leader can commit, and most servers can probably forward writes to it.
-
-    ``needed`` is the number of voters in a quorum. Forwarding is assumed to work unless a sidecar reports
-    that it can't connect to the leader, or that requests do not reach the leader.
-    """
-    taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
-    if vote.leader is None or vote.leader not in voters:
-        return len(taking_part) >= needed > len(vote.cannot_forward())
-    cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
-    unheard = taking_part - {vote.leader, *vote.credible}
-    down = voters.keys() - taking_part if cut_off & taking_part else set()
-    # Estimate the worst case for how many voters can't forward writes to the leader. ``cut_off`` are the
-    # voters known to be unable to. If there is one, assume the same of the working voters without a report
-    # (``unheard``). If a voter in ``cut_off`` is itself working, add the voters that are ``down``.
-    may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
-    return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

@@ -1,7 +1,7 @@
 """Measures when the writes of a Go service were blocked, with the observer inside its process.
 
 The verdict confirms an outage late, and ends it late. These measurements have no such delay, so ``report``
-prefers them. The pipeline feeds the meter with the node's status, and ``write_history.py`` keeps the result.
+prefers them. The pipeline feeds the meter with the node's status, and the record of writes keeps the result.
 """
 
 from __future__ import annotations
@@ -13,20 +13,14 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason
 from raft_exporter.health.checks.leader import APPLY_STALLED
+from raft_exporter.health.history.write_periods import Measurement
+from raft_exporter.health.history.writes import Inference
 
 _PAUSE: Final = 2.5
 """Seconds without progress from which writes count as blocked.
 
 That is longer than two intervals between the observer's messages.
 """
-
-
-class Measurement(NamedTuple):
-    """A period in which writes worked (``work``) or were blocked, by the sidecar's monotonic clock."""
-
-    start: float
-    end: float
-    work: bool
 
 
 class _Leader(NamedTuple):
@@ -52,19 +46,19 @@ class WriteMeter:
         """When this node last had no log entry that was waiting to be committed."""
 
     def update(
-        self, state: ClusterState, now: float, *, works: bool | None, stuck_since: float | None
+        self, state: ClusterState, now: float, *, inference: Inference, stuck_since: float | None
     ) -> list[Measurement]:
         """Return the periods of working or blocked writes that the node's latest status shows.
 
-        ``works`` is whether the verdict proves that writes work, or None if it can't tell. ``stuck_since`` is
-        the time since which the queue of the state machine has not become shorter.
+        ``inference`` is what the last verdict has concluded about writes. ``stuck_since`` is the time
+        since which the queue of the state machine has not become shorter.
         """
         status, own = state.recent_status(now), state.own
         is_watching = state.speaks_for_cluster and not state.has_just_woken(now)
         if status is None or own is None or not is_watching or not state.inputs.up.get("observer"):
             self._leader = None
             return []
-        found = [self._election(state, status, now, works=works)]
+        found = [self._election(state, status, now, inference)]
         leads = status.role is Role.LEADER and state.reports.leader(state.thresholds, now) is None
         if not leads or (status.last_log_index or 0) <= (status.commit_index or 0):
             self._settled_at = state.node.status_at
@@ -73,7 +67,7 @@ class WriteMeter:
         return [each for each in found if each is not None]
 
     def _election(
-        self, state: ClusterState, status: NodeStatus, now: float, *, works: bool | None
+        self, state: ClusterState, status: NodeStatus, now: float, inference: Inference
     ) -> Measurement | None:
         """Return the blocked period from the last contact with the previous leader until the next one.
 
@@ -99,10 +93,11 @@ class WriteMeter:
                 if is_election or was_outage
                 else None
             )
-        if before is not None and works and now - before.contact_at > limits.no_leader_after:
+        is_overdue = before is not None and now - before.contact_at > limits.no_leader_after
+        if is_overdue and inference.has_proof_of_work:
             # Writes work, so only this node has lost the leader. That is not an outage.
             self._leader = before = None
-        self._is_outage = before is not None and (self._is_outage or works is False)
+        self._is_outage = before is not None and (self._is_outage or inference.blocked_until is not None)
         return Measurement(before.contact_at, node.status_at, False) if before and self._is_outage else None
 
     def _progress(

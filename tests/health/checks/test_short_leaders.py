@@ -30,13 +30,19 @@ def test_they_page_until_a_leader_lasts(system, every):
     assert {verdict.writes for verdict in sidecars.run(8).verdicts()} == {True}
 
 
+def is_proven_blocked(sidecars):
+    inferences = [story.health.writes.latest.inference for story in sidecars.stories.values()]
+    assert not any(each.has_proof_of_work for each in inferences)
+    return {each.blocked_until is not None for each in inferences}
+
+
 def test_the_history_has_blocked_writes_only_between_them():
     sidecars = waiting()
     hand_over(sidecars, 7, 4)
     assert {verdict.has_leader for verdict in sidecars.verdicts()} == {False}
-    assert {story.health.writes.work for story in sidecars.stories.values()} == {None}
+    assert is_proven_blocked(sidecars) == {False}
     sidecars.leader = ""
-    assert {story.health.writes.work for story in sidecars.run(5).stories.values()} == {False}
+    assert is_proven_blocked(sidecars.run(5)) == {True}
 
 
 @pytest.mark.parametrize(("times", "every"), [(5, 5), (10, 1), (7, 7)])

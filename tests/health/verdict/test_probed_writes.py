@@ -6,9 +6,9 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
 from raft_exporter.health.checks.leader import PROBES_FAIL
 from raft_exporter.health.history.probed_writes import VoterProbe, counted
+from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.problems.problem import Phase
-from raft_exporter.health.verdict.write_history import WriteHistory, impact
 from raft_exporter.views.failed_writes import FailedWrites
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import unanswered, unreachable
@@ -195,22 +195,10 @@ def test_failing_probes_allow_no_restart_that_the_checks_refuse():
 
 
 class Recorded(ProbingSidecars):
-    """Keeps the periods of n2's sidecar, which its status page and a report show."""
-
-    def __init__(self):
-        self.history = WriteHistory()
-        super().__init__()
-
-    def run(self, seconds):
-        for _ in range(round(2 * seconds)):
-            health = super().run(0.5)["n2"].health
-            self.history.add(health.writes, self.now)
-            if health.probed:
-                self.history.add_probed(health.probed, 0.0)
-        return self
-
     def outages(self):
-        return impact(self.history.periods, 10, self.now, self.history.measured).blocked
+        """Return the outages that n2's status page and a report show."""
+        record = self["n2"].health.writes
+        return impact(record.inferred, 10, self.now, record.measured).blocked
 
 
 @pytest.mark.slow
@@ -230,7 +218,7 @@ def test_a_power_failure_has_one_start_although_the_hosts_return_sealed():
         assert not any(each.check in {"quorum_lost", "no_leader"} for each in health.ending)
     sidecars.dead, sidecars.leader, sidecars.evidence = set(), "n2", {node: [] for node in sidecars.stories}
     assert sidecars.run(20).outages() == [pytest.approx((30, 170), abs=1)]
-    meters = [sidecars[node].health.probe_meter.blocked_seconds for node in ("n1", "n2")]
+    meters = [sidecars[node].health.writes.blocked_seconds for node in ("n1", "n2")]
     assert meters == pytest.approx([40, 140], abs=2)
 
 
@@ -247,7 +235,7 @@ def test_a_follower_that_is_down_blocks_no_writes():
     sidecars = Recorded().run(25)
     sidecars.dead = {"n2"}
     assert sidecars.run(40).outages() == []
-    assert sidecars["n2"].health.probe_meter.blocked_seconds == 0
+    assert sidecars["n2"].health.writes.blocked_seconds == 0
 
 
 def test_a_working_probe_through_the_leader_does_not_refute_the_failures_of_most_servers():
@@ -269,5 +257,5 @@ def test_a_healthy_sidecar_counts_an_outage_at_the_first_update_that_shows_it(he
     sidecars = ProbingSidecars().run(healthy_for).all_probes(WriteResult.FAILED)
     for _ in range(6):
         story = sidecars.run(0.5)["n1"]
-        assert story.health.probe_meter.is_blocked is (story.verdict().probes.interrupted_since is not None)
-    assert story.health.probe_meter.is_blocked
+        assert bool(story.health.writes.outages.present) is story.verdict().probes.fail
+    assert story.health.writes.outages.present

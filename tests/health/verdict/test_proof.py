@@ -18,6 +18,8 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import causes
+from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.history.writes import Inference
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.links import failed_connections
 from raft_exporter.health.voters.voter_input import VoterInput
@@ -297,7 +299,8 @@ def test_a_voter_that_only_refuses_is_unused_once_it_is_known_whether_writes_wor
     sidecars.block("n3")
     story = sidecars.run(5)["n1"]
     story.take(unreachable("n2"))
-    verdict = replace(story.health.verdict(story.table, story.now), writes=writes, inferred_writes=writes)
+    entry = story.health.writes.entry(ProbedWrites(), Inference(work=writes), story.now)
+    verdict = replace(story.health.verdict(story.table, story.now), writes=entry)
     assert restart_advice(story.table, story.health, "n3", story.now, verdict).safe is safe
 
 

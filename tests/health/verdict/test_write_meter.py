@@ -3,8 +3,8 @@
 import pytest
 
 from raft_exporter.cluster.evidence import MainLoopWorked, Outcome, TelemetryHeard
-from raft_exporter.health.verdict.write_history import WriteHistory, WritePeriod, impact
-from raft_exporter.health.verdict.write_meter import Measurement
+from raft_exporter.health.history.write_periods import Measurement, WritePeriod, impact
+from raft_exporter.health.history.write_record import WriteRecord
 from tests.cluster.story import examples, probe
 from tests.health.sidecars import Sidecars
 
@@ -13,7 +13,6 @@ class Observed(Sidecars):
     """Go services with TLS. Their clients write all the time, unless ``writes`` is false."""
 
     def __init__(self, *, writes=True, sink=True):
-        self.histories = {node: WriteHistory() for node in ("n1", "n2", "n3")}
         self.hung, self.term, self.sink = set(), 3, sink
         super().__init__(writes=writes)
 
@@ -25,10 +24,6 @@ class Observed(Sidecars):
                 self.evidence[node] = signs if self.sink and node not in self.dead | self.frozen else []
                 self.status[node]["term"] = self.term
             super().run(0.5)
-            for node, history in self.histories.items():
-                history.add(self[node].health.writes, self.now)
-                for measurement in self[node].health.measured:
-                    history.add_measured(measurement, 0.0)
         return self
 
     def elect(self, leader, after):
@@ -39,8 +34,8 @@ class Observed(Sidecars):
 
     def impact(self):
         self.run(20)
-        periods = [period for each in self.histories.values() for period in each.periods]
-        measured = [period for each in self.histories.values() for period in each.measured]
+        periods = [period for each in self.stories.values() for period in each.health.writes.inferred]
+        measured = [period for each in self.stories.values() for period in each.health.writes.measured]
         return impact(periods, 5.0, self.now, measured)
 
     def _observed(self, node):
@@ -97,14 +92,14 @@ def test_a_node_that_has_missed_an_election_adds_no_gap(cluster):
     cluster.not_following = {"n3"}
     cluster.run(10).elect("n2", after=0).run(10).not_following = set()
     assert cluster.impact() == about()
-    assert all(period.work for period in cluster.histories["n3"].measured)
+    assert all(period.work for period in cluster["n3"].health.writes.measured)
 
 
 def test_a_frozen_leader_does_not_count_the_time_until_it_hears_of_its_successor(cluster):
     cluster.frozen = {"n1"}
     cluster.elect("n2", after=1.5).run(1).frozen = set()
     assert cluster.impact() == about((20, 21.5))
-    assert all(period.work for period in cluster.histories["n1"].measured)
+    assert all(period.work for period in cluster["n1"].health.writes.measured)
 
 
 @examples(
@@ -138,11 +133,11 @@ def test_a_leader_that_works_in_raft_does_not_refute_an_outage_of_its_api():
 
 
 def test_measurements_are_joined_unless_time_is_missing_or_the_clock_steps_back():
-    history = WriteHistory()
-    history.restore((), [WritePeriod(80, 90, work=True)])
+    record = WriteRecord()
+    record.restore((), [WritePeriod(80, 90, work=True)])
     for start, end, work in ((0, 0, True), (2, 2, True), (1, 1.5, False), (1, 6, False), (7, 7, True)):
-        history.add_measured(Measurement(start, end, work), 100)
-    history.add_measured(Measurement(8, 8, work=True), 50)
-    assert [(each.start, each.end, each.work) for each in history.measured] == [
+        record.observe(Measurement(start, end, work), 100)
+    record.observe(Measurement(8, 8, work=True), 50)
+    assert [(each.start, each.end, each.work) for each in record.measured] == [
         *((80, 90, True), (100, 102, True), (102, 106, False), (106, 107, True), (58, 58, True))
     ]

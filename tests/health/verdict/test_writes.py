@@ -1,32 +1,29 @@
-"""The history of the writes claims only what the sidecars have seen."""
+"""The record of writes claims only what the sidecars have seen."""
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import RequestServed
-from raft_exporter.health.verdict.write_history import (
-    WriteHistory,
-    WritePeriod,
-    WriteSample,
-    impact,
-    union,
-    without,
-)
+from raft_exporter.health.history.write_periods import WritePeriod, impact, union, without
+from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.history.writes import Inference, Writes
 from tests.cluster.story import examples
 from tests.health.sidecars import Sidecars
+
+
+def inferred(sidecars):
+    return [period for story in sidecars.stories.values() for period in story.health.writes.inferred]
 
 
 def recorded(fault, **settings):
     """Return the impact of a fault from second 30 to 60. It is a dictionary of attributes of the cluster."""
     sidecars = Sidecars(**settings)
-    histories = {node: WriteHistory() for node in sidecars.stories}
     healthy = {name: getattr(sidecars, name) for name in fault}
     while sidecars.now < 80:
         vars(sidecars).update(fault if 30 <= sidecars.now < 60 else healthy)
-        for node in sidecars.run(0.5).stories.keys() - sidecars.stopped:
-            histories[node].add(sidecars[node].health.writes, sidecars.now)
-    return impact([period for history in histories.values() for period in history.periods], 5.0, 80.0)
+        sidecars.run(0.5)
+    return impact(inferred(sidecars), 5.0, 80.0)
 
 
 @examples(
@@ -68,22 +65,20 @@ def test_the_time_before_the_first_unserved_request_is_not_proven():
 def test_the_time_until_a_majority_counts_as_stalled_is_not_proven(dead, behind):
     sidecars = Sidecars(writes=True)
     sidecars.dead = dead
-    histories = {node: WriteHistory() for node in sidecars.stories}
     while sidecars.now < 90:
         sidecars.without_entries = behind if sidecars.now >= 60 else set()
-        for node in sidecars.run(0.5).stories:
-            histories[node].add(sidecars[node].health.writes, sidecars.now)
-    found = impact([period for history in histories.values() for period in history.periods], 5.0, 90.0)
+        sidecars.run(0.5)
+    found = impact(inferred(sidecars), 5.0, 90.0)
     assert found.blocked
     assert without([(63.0, 85.0)], union([*found.blocked, *found.unknown])) == []
     assert without(found.unknown, [(55.0, 90.0)]) == []
 
 
 def test_a_late_detection_takes_back_that_writes_worked():
-    history = WriteHistory()
-    history.restore([WritePeriod(0.0, 100.0, True)])
-    history.add(WriteSample(1.0, None, doubt=31.0), 101.0)
-    assert impact(history.periods, 0.0, 101.0).unknown == [(70.0, 101.0)]
+    record = WriteRecord()
+    record.restore([WritePeriod(0.0, 100.0, True)])
+    record.enter(Writes(at=1.0, inference=Inference(doubted_since=-30.0)), 100.0, woke_at=0.0)
+    assert impact(record.inferred, 0.0, 101.0).unknown == [(70.0, 101.0)]
 
 
 @examples(
@@ -94,10 +89,10 @@ def test_a_late_detection_takes_back_that_writes_worked():
     },
 )
 def test_it_also_does_so_if_writes_are_already_known_to_be_blocked(stored):
-    history = WriteHistory()
-    history.restore([*stored, WritePeriod(91.0, 100.0, False)])
-    history.add(WriteSample(1.0, None, doubt=31.0), 101.0)
-    assert impact(history.periods, 0.0, 100.0) == ([(91.0, 100.0)], [(70.0, 91.0)])
+    record = WriteRecord()
+    record.restore([*stored, WritePeriod(91.0, 100.0, False)])
+    record.enter(Writes(at=1.0, inference=Inference(doubted_since=-30.0)), 100.0, woke_at=0.0)
+    assert impact(record.inferred, 0.0, 100.0) == ([(91.0, 100.0)], [(70.0, 91.0)])
 
 
 def test_sidecars_that_contradict_each_other_prove_nothing():

@@ -1,0 +1,174 @@
+"""When each recent outage began and ended. This is the part of the record of writes that dates outages.
+
+One outage can consist of several problems. For example, two hosts fail, and return sealed. The sidecar then
+finds the lost quorum twice, although no write has worked in between. And one alert can cover two outages.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Final
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.history.writes import Writes
+
+_APART: Final = 10.0
+"""Seconds for which writes must work between two outages. Otherwise, they count as one."""
+_UNSEEN: Final = 30.0
+"""Seconds for which an outage can last without evidence: before its detection, or in the last election."""
+_MEASURED_WITHIN: Final = 10.0
+"""The most seconds from the start of an outage until the probes show it: an interval and a timeout."""
+_KEPT: Final = 1000
+
+
+@dataclass
+class Outage:
+    """A time in which writes did not work, in seconds of the sidecar's monotonic clock."""
+
+    start: float
+    end: float
+    """While the outage lasts, this is the time of its latest evidence."""
+    has_start: bool
+    """Whether this or another sidecar has seen the start. If not, the outage may be far older."""
+    is_start_sure: bool
+    """Whether this sidecar has seen the start, and could then judge the cluster.
+
+    If not, it may only have been cut off at first, and a later start in a report takes precedence.
+    """
+    is_measured: bool = False
+    """Whether the write probes have shown the outage."""
+    is_over: bool = False
+    has_exact_end: bool = False
+    """Whether the write probes have shown both the outage and its end."""
+
+
+class Outages:
+    """The recent outages, oldest first. Only the record of writes changes them."""
+
+    def __init__(self) -> None:
+        self._all: deque[Outage] = deque(maxlen=_KEPT)
+        self._worked_at = NEVER
+        """When writes last worked, by the inference or by the probes."""
+
+    @property
+    def last(self) -> Outage | None:
+        """The present outage, or else the last one. None if there was none."""
+        return self._all[-1] if self._all else None
+
+    @property
+    def present(self) -> Outage | None:
+        """The outage that lasts at present, if there is one."""
+        return self.last if self.last and not self.last.is_over else None
+
+    @property
+    def measured_until(self) -> float:
+        """The end of the last outage if the write probes have shown it, and otherwise ``NEVER``."""
+        return self.last.end if self.last and self.last.is_measured else NEVER
+
+    def since(self, at: float) -> list[Outage]:
+        """Return the outages that have lasted until the time ``at`` or longer, oldest first."""
+        return [outage for outage in self._all if outage.end >= at]
+
+    def reported_age(self, now: float) -> float | None:
+        """Return the seconds since the latest outage began, for the sidecars that have missed its start.
+
+        The result is None if the start is unknown, or if the outage has been over for 30 s.
+        """
+        last = self.last
+        return max(now - last.start, 0.0) if last and last.has_start and now - last.end < _UNSEEN else None
+
+    def update(self, writes: Writes, *, woke_at: float, reported_starts: Iterable[float]) -> float | None:
+        """Begin, continue or end an outage, according to the latest entry of the record.
+
+        ``woke_at`` is when this sidecar started, or when its last pause or isolation ended.
+        ``reported_starts`` has the start of the latest outage from each other sidecar that knows it.
+
+        The result is the time since which the write probes show an outage, or None if they show none.
+        """
+        probes, measured_since = writes.probes, self._measured_since(writes)
+        if measured_since is not None:
+            self._continue(measured_since, writes, woke_at, is_measured=True)
+        elif (since := self._inferred_since(writes)) is not None:
+            self._continue(since, writes, woke_at, is_measured=False)
+        elif outage := self.present:
+            _end_if_over(outage, writes)
+        if probes.work and probes.worked:
+            self._worked_at = max(self._worked_at, probes.worked[1])
+        if writes.work and not self.present:
+            self._worked_at = writes.at
+        if self.last and not self.last.is_start_sure:
+            _take_reported_start(self.last, reported_starts)
+        return measured_since
+
+    def _measured_since(self, writes: Writes) -> float | None:
+        """Return since when the write probes show an outage. None if they show none.
+
+        If the inference shows an outage, it is enough that no probe works. For example, all servers are
+        killed, so that none of them receives a probe.
+
+        A probe can have failed for a reason of its own before, as on a sealed server. So the outage begins no
+        earlier than the time at which writes last worked.
+        """
+        probes, inference = writes.probes, writes.inference
+        for since in (probes.failing_since, probes.suspected_since):
+            if since is not None:
+                return max(since, self._worked_at - _MEASURED_WITHIN)
+        if probes.none_works_since is not None and (inference.work is False or inference.is_alone):
+            return max(probes.none_works_since, self._worked_at)
+        return None
+
+    def _inferred_since(self, writes: Writes) -> float | None:
+        """Return since when the problems show an outage. None if they show none.
+
+        A problem is detected late, so the outage begins when writes last worked, if that was shortly before.
+        A problem also ends late, so it does not prolong an outage whose end the probes have measured.
+        """
+        since, last = writes.inference.outage_since, self.last
+        if since is None:
+            return None
+        if last and since <= last.end:
+            return None if last.is_measured and writes.probes.work else max(since, self._worked_at)
+        return self._worked_at if since - _UNSEEN < self._worked_at < since else since
+
+    def _continue(self, since: float, writes: Writes, woke_at: float, *, is_measured: bool) -> None:
+        """Begin an outage at the time ``since``, or prolong the last one if it ended shortly before."""
+        outage = self.last
+        is_only_inferred = outage is not None and not (outage.is_measured or outage.is_over)
+        if outage and is_measured and is_only_inferred and self._worked_at > outage.start:
+            # So far, only a problem has shown this outage, and the probes have still worked.
+            self._all.pop()
+            outage = self.last
+        if outage is None or since - outage.end >= (_APART if self._worked_at >= outage.end else _UNSEEN):
+            has_start = self._worked_at > min(woke_at, since - _UNSEEN)
+            is_sure = has_start and not writes.inference.is_alone and writes.probes.suspected_since is None
+            outage = Outage(since, writes.at, has_start, is_sure)
+            self._all.append(outage)
+        outage.end, outage.is_over = writes.at, False
+        outage.is_measured |= is_measured
+
+
+def _end_if_over(outage: Outage, writes: Writes) -> None:
+    """End an outage for which there is no more evidence, as soon as writes work.
+
+    If it stays unknown whether they work, the outage ends with its last evidence. For example, the quorum
+    returns, but the servers reject the sidecars' token for an hour. That hour is not a part of the outage.
+    """
+    if writes.work or writes.probes.work:
+        outage.end, outage.is_over = writes.at, True
+        outage.has_exact_end = outage.is_measured and writes.probes.work
+    elif writes.at - outage.end >= _UNSEEN:
+        outage.is_over, outage.has_exact_end = True, False
+
+
+def _take_reported_start(outage: Outage, reported_starts: Iterable[float]) -> None:
+    """Date an outage by the other sidecars' reports, if this sidecar is not sure about its start.
+
+    The latest start counts, because that sidecar has seen writes work until then. For example, n3 is cut off
+    at 11:00, and the quorum is lost at 12:00. n3's sidecar has suspected an outage since 11:00, and learns
+    the true start when the network is repaired.
+    """
+    start = max((start for start in reported_starts if start <= outage.end), default=None)
+    if start is not None and (not outage.has_start or start - outage.start > _APART):
+        outage.start, outage.has_start = start, True

@@ -1,0 +1,141 @@
+"""The record of writes: whether they work, when each outage began and ended, and the time blocked.
+
+Only ``pipeline.py`` writes the record, in two steps. It adds the measurement of the write probes before the
+health checks run, and the complete entry after the sidecars' verdict. The pages about writes, the status, the
+restart advice, the resolved message, the metrics and ``report`` only read the record, so they can't disagree.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable
+from typing import Final
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.history import write_periods
+from raft_exporter.health.history.outages import Outages
+from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.history.write_periods import MAX_GAP, MAX_PERIODS, Measurement, WritePeriod
+from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.inputs.write_probe import INTERVAL, SLOW_AFTER
+
+CALM: Final = 30.0
+"""Seconds without a failure after which writes count as really back, if the probes have measured an outage.
+
+Without this wait, writes of about 5 s would end the page and begin a new one every two minutes.
+"""
+
+
+class WriteRecord:
+    """All that one sidecar knows about the cluster's writes, at present and in the recent past."""
+
+    def __init__(self) -> None:
+        self.probes = ProbedWrites()
+        """What the write probes show, as of the last :meth:`measure`."""
+        self.latest = Writes()
+        """The entry of the last :meth:`enter`."""
+        self.outages = Outages()
+        self.quick_at = NEVER
+        """When a write probe last worked quickly."""
+        self.blocked_seconds = 0.0
+        """The time since the sidecar's start in which the write probes failed, or waited for over 2 s."""
+        self.inferred: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
+        """The periods of working and of blocked writes that the inference has proven, oldest first."""
+        self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
+        """The periods that the write probes or the Go observer have measured, exact to a few seconds."""
+        self._entered_at = NEVER
+        """The Unix time of ``latest``. Unlike the sidecar's own clock, it shows a pause of the sidecar."""
+        self._counted_until = NEVER
+        """The time up to which ``blocked_seconds`` is complete."""
+        self._failed_at = NEVER
+        """When the probes through most voters last failed."""
+
+    @property
+    def is_interrupted(self) -> bool:
+        """Whether an outage lasts, or the write probes show the beginning of one."""
+        starts = self.probes.interrupted_since, self.probes.suspected_since
+        return self.outages.present is not None or any(since is not None for since in starts)
+
+    @property
+    def is_measuring(self) -> bool:
+        """Whether ``blocked_seconds`` is up to date: a probe can tell, or the time counts as blocked."""
+        return self.latest.probes.can_tell or self._counted_until == self.latest.at > NEVER
+
+    def restore(self, inferred: Iterable[WritePeriod], measured: Iterable[WritePeriod] = ()) -> None:
+        """Add the stored periods from before the start of this sidecar."""
+        self.inferred = deque((*inferred, *self.inferred), maxlen=MAX_PERIODS)
+        self.measured = deque((*measured, *self.measured), maxlen=MAX_PERIODS)
+
+    def entry(self, probes: ProbedWrites, inference: Inference, now: float) -> Writes:
+        """Return the entry for the time ``now``, without recording it. Any request can call this."""
+        return Writes.of(now, probes, inference, has_just_failed=now - self.outages.measured_until < CALM)
+
+    def measure(self, probes: ProbedWrites) -> None:
+        """Record what the write probes show."""
+        self.probes, self.quick_at = probes, max(self.quick_at, probes.quick_at)
+
+    def observe(self, period: Measurement, offset: float) -> None:
+        """Record a period that the Go observer has measured. ``offset`` converts it to Unix times."""
+        write_periods.add_observed(self.measured, period.in_unix_time(offset))
+
+    def enter(
+        self, writes: Writes, offset: float, *, woke_at: float, reported_starts: Iterable[float] = ()
+    ) -> None:
+        """Record an entry. :meth:`Outages.update` explains ``woke_at`` and ``reported_starts``."""
+        before, self.latest = self.latest, writes
+        blocked_since = self.outages.update(writes, woke_at=woke_at, reported_starts=reported_starts)
+        self._add_inferred(before, writes, offset)
+        if period := self._probed_period(writes, blocked_since):
+            write_periods.add_probed(self.measured, period.in_unix_time(offset))
+        starts = [since for since in (blocked_since, writes.probes.interrupted_since) if since is not None]
+        if starts:
+            # The time before ``woke_at`` is left to the other sidecars, which have counted it.
+            self.blocked_seconds += max(writes.at - max(*starts, self._counted_until, woke_at), 0.0)
+            self._counted_until = writes.at
+
+    def _add_inferred(self, before: Writes, writes: Writes, offset: float) -> None:
+        """Add what the inference of an entry proves to ``inferred``. ``before`` is the previous entry."""
+        write_periods.take_back(self.inferred, writes.inference.doubted_since + offset)
+        wall, earlier, proof = writes.at + offset, _proof(before), _proof(writes)
+        gap, self._entered_at = wall - self._entered_at, wall
+        if proof is None:
+            return
+        continues = earlier is not None and earlier.work is proof.work and 0 <= gap <= MAX_GAP
+        last = self.inferred.pop() if continues else WritePeriod(wall, wall, proof.work)
+        self.inferred.append(WritePeriod(last.start, max(last.end, proof.end + offset), proof.work))
+
+    def _probed_period(self, writes: Writes, blocked_since: float | None) -> Measurement | None:
+        """Return the present period of working or blocked writes, by the probes. None if they can't tell.
+
+        Probes that have waited for 2 s show a pause if writes were quick just before, as when a leader
+        freezes. If writes were not, they are only slow.
+
+        A period of working writes begins after the last failure through most voters, because one sidecar's
+        probe can keep working during an outage. An outage that this sidecar has only suspected sets no such
+        limit. If the sidecar was just cut off, the others' probes later overrule that outage.
+        """
+        probes = writes.probes
+        if probes.fail:
+            self._failed_at = writes.at
+        if blocked_since is not None:
+            return Measurement(blocked_since, writes.at, work=False)
+        if probes.interrupted_since is not None:
+            is_pause = probes.interrupted_since - self.quick_at < INTERVAL + SLOW_AFTER
+            return Measurement(probes.interrupted_since, writes.at, work=False) if is_pause else None
+        if probes.worked is None or probes.worked[1] < self._failed_at:
+            return None
+        return Measurement(max(probes.worked[0], self._failed_at), probes.worked[1], work=True)
+
+
+def _proof(writes: Writes) -> Measurement | None:
+    """Return what the inference of an entry proves, as a period without a length. None if nothing.
+
+    If writes may be blocked and the probes have results, only the probes count, because they measure the
+    start and the end of an outage more exactly.
+    """
+    inference = writes.inference
+    if writes.probes.can_tell and not writes.work:
+        return None
+    if inference.blocked_until is not None:
+        return Measurement(inference.blocked_until, inference.blocked_until, work=False)
+    return Measurement(writes.at, writes.at, work=True) if inference.has_proof_of_work else None

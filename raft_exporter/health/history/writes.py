@@ -1,0 +1,96 @@
+"""Whether writes work at one moment. This is one entry of the record of writes in ``write_record.py``.
+
+An entry has two parts. The measurement comes from the write probes. The inference comes from all other
+evidence, such as leaders, logs and ports. :meth:`Writes.of` is the only place that weighs the two.
+"""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from math import inf
+
+from msgspec import Struct
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.history.probed_writes import ProbedWrites
+
+
+class WriteState(StrEnum):
+    """What a client gets that writes through most servers."""
+
+    GOOD = "good"
+    SLOW = "slow"
+    """Writes work, but none within a second."""
+    BLOCKED = "blocked"
+    """Writes fail, or take over 5 s."""
+    UNKNOWN = "unknown"
+
+
+class Inference(Struct, frozen=True, kw_only=True):
+    """What the sidecars conclude about writes without the write probes.
+
+    Times are seconds of the sidecar's monotonic clock.
+    """
+
+    work: bool | None = None
+    """Whether writes work. None if the evidence is not enough.
+
+    While writes are blocked, the restart advice allows some restarts that it otherwise forbids. That part of
+    the advice reads this field, because a failing write probe alone must not allow a restart.
+    """
+    is_alone: bool = False
+    """Whether this sidecar finds no working majority, and too few other sidecars report to confirm that."""
+    suspects_outage: bool = False
+    """Whether this sidecar is alone, and has found a problem that would block writes."""
+    outage_since: float | None = None
+    """The start of the oldest problem that shows an outage, whether it is agreed or only suspected."""
+    doubted_since: float = inf
+    """The earliest time at which writes may have stopped, according to a firing or pending problem.
+
+    An outage is detected with a delay, so the entries since then may wrongly say that writes worked.
+    """
+    blocked_until: float | None = None
+    """Until when it is proven that writes were blocked. None without such proof.
+
+    That is some seconds ago, because a problem keeps firing for a moment after its fault has ended.
+    """
+    has_proof_of_work: bool = False
+    """Whether writes work, and the sidecar would notice if the leader hung."""
+
+
+class Writes(Struct, frozen=True, kw_only=True):
+    """Whether writes work at the time ``at``, with the measurement and the inference that show it."""
+
+    at: float = NEVER
+    state: WriteState = WriteState.UNKNOWN
+    probes: ProbedWrites = ProbedWrites()
+    inference: Inference = Inference()
+
+    @classmethod
+    def of(cls, at: float, probes: ProbedWrites, inference: Inference, *, has_just_failed: bool) -> Writes:
+        """Weigh the measurement against the inference. The probes can only make the answer worse.
+
+        ``has_just_failed`` is whether the probes have lately measured an outage. Slow successes then prove no
+        repair. For example, if writes take about 5 s, a few of them are in time now and then.
+        """
+        if probes.fail or inference.work is False:
+            state = WriteState.BLOCKED
+        elif inference.work is None or probes.suspected_since is not None:
+            state = WriteState.UNKNOWN
+        elif probes.are_slow:
+            state = WriteState.UNKNOWN if has_just_failed else WriteState.SLOW
+        else:
+            state = WriteState.GOOD
+        return cls(at=at, state=state, probes=probes, inference=inference)
+
+    @property
+    def work(self) -> bool | None:
+        """Whether clients can write through most servers, even if slowly. None if that is unknown."""
+        return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
+
+    @property
+    def are_suspected_blocked(self) -> bool:
+        """Whether this sidecar sees an outage that only Prometheus can confirm, with the other sidecars."""
+        if self.inference.is_alone:
+            return self.inference.suspects_outage
+        return self.probes.suspected_since is not None

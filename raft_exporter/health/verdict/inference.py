@@ -1,0 +1,186 @@
+"""Infers whether writes work from the leader, the voters and the problems, without the write probes.
+
+``verdict.py`` calls :func:`infer` with what the sidecars agree on. The result is one half of an entry in the
+record of writes. If only a real write can show a fault, the remedy is the write probe, and no rule here.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from math import inf
+from typing import Final
+
+from raft_exporter.cluster.leadership import may_have_restarted
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.checks.leader import (
+    ALL_SEALED,
+    LEADER_UNRESPONSIVE,
+    PROBES_FAIL,
+    RECURRING,
+    SHORT_LIVED,
+)
+from raft_exporter.health.checks.needs import LEADERS_REPORT, unheard_main_loops
+from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.history.write_periods import MAX_GAP
+from raft_exporter.health.history.writes import Inference
+from raft_exporter.health.problems.findings import Findings
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.verdict.vote import Vote
+from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.voters.standing import Voter
+
+_UNNOTICED: Final = 8.0
+"""The longest delay, in seconds, until all sidecars know that the leader has stopped serving clients.
+
+A sidecar tests with a request every 5 s whether the leader serves clients.
+"""
+
+
+def infer(
+    state: ClusterState,
+    vote: Vote,
+    findings: Findings,
+    *,
+    voters: Mapping[str, Voter],
+    quorum: Quorum | None,
+    problems: Sequence[Problem],
+    suspected: Sequence[Problem],
+    has_leader: bool | None,
+    alone: bool,
+) -> Inference:
+    """Return what all evidence except the write probes says about writes.
+
+    ``findings`` are what this sidecar sees by itself. The other arguments are the fields of the verdict with
+    those names, except that ``problems`` includes the pending ones.
+    """
+    now, limits = vote.now, state.thresholds
+    is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
+    work = _work(vote, voters, quorum, problems, has_leader=is_led)
+    blocked_until = None
+    # If new leaders have kept failing within seconds, that problem keeps firing until a leader has stayed for
+    # a while. The present leader may already accept writes, so nothing is proven.
+    if not (vote.leader and any(problem.cause is SHORT_LIVED for problem in problems)):
+        if has_leader is False:
+            blocked_until = now - limits.suspect_after
+        elif work is False:
+            blocked_until = now - limits.heartbeat_timeout - limits.gone_after
+    outages = (each for each in problems if each.check.affects_writes and each.cause is not RECURRING)
+    return Inference(
+        work=work,
+        is_alone=alone,
+        suspects_outage=alone and any(problem.check.affects_writes for problem in suspected),
+        outage_since=min(_outage_starts(problems, suspected, now, alone=alone), default=None),
+        doubted_since=min((_earliest_start(outage, problems) for outage in outages), default=inf),
+        blocked_until=blocked_until,
+        has_proof_of_work=bool(work) and _would_notice_hang(state, vote, findings),
+    )
+
+
+def _outage_starts(
+    problems: Iterable[Problem], suspected: Iterable[Problem], now: float, *, alone: bool
+) -> Iterable[float]:
+    """Yield the start of each problem that shows an outage, and has fired.
+
+    A sidecar that is alone also counts the isolation of its node, which can raise RaftQuorumLost. Of the
+    reasons for ``writes_unknown``, only sealed servers are an outage.
+    """
+    for problem in (each for each in (*problems, *suspected) if each.phase is not Phase.PENDING):
+        is_isolation = alone and problem.check is NODE_ISOLATED and problem.own
+        if problem.cause is RECURRING:
+            if problem.blocks_writes:
+                yield now  # the problem began with an earlier interruption
+        elif problem.check.affects_writes or problem.cause is ALL_SEALED or is_isolation:
+            yield problem.since
+
+
+def _would_notice_hang(state: ClusterState, vote: Vote, findings: Findings) -> bool:
+    """Return whether this sidecar would notice if the leader hung.
+
+    It must know what the leader's sidecar detects, or see new commits. If the leader is a Go service, some
+    sidecar must also have seen its main loop work lately, because a Go service gets no request that tests it.
+    """
+    if state.has_just_woken(vote.now):
+        return False
+    if vote.now - state.node.committed_at < MAX_GAP:
+        return True
+    if LEADERS_REPORT in findings.cant_tell.missing_sources:
+        return False
+    return not (state.inputs.up.get("observer") and vote.leader in unheard_main_loops(state, vote.now))
+
+
+def _earliest_start(outage: Problem, problems: Iterable[Problem]) -> float:
+    """Return the earliest time at which writes may have stopped, for the problem ``outage``.
+
+    Writes can stop before the sidecars detect the outage. So the start of a voter's fault counts as a
+    possible start too, unless that fault was confirmed more than ``MAX_GAP`` before the outage. For example,
+    n2 hangs at 0 s, that is confirmed at 10 s, and the outage is detected at 12 s. The result is then 0 s.
+    """
+    faults = (
+        problem.since
+        for problem in problems
+        if problem.check.meaning.lowers_tolerance
+        and problem.since + problem.raise_after >= outage.since - MAX_GAP
+    )
+    return min((outage.since - (_UNNOTICED if outage.check is LEADER_UNRESPONSIVE else 0.0), *faults))
+
+
+def _is_back_as_follower(state: ClusterState, vote: Vote) -> bool:
+    """Return whether the member that the sidecars name as the leader may have restarted, and answers again.
+
+    A restarted server is only a follower, but the others name it as their leader until the next election.
+
+    The result is False while this sidecar can't connect to that member. The reason can then be a firewall
+    that affects only this host, and the member may still lead.
+    """
+    is_back = state.node.id not in vote.cannot_connect(vote.leader or "")
+    return is_back and may_have_restarted(state, vote.leader, vote.now)
+
+
+def _may_not_be_active(vote: Vote, voters: Mapping[str, Voter]) -> bool:
+    """Return whether a new leader may not serve writes yet.
+
+    That is so if a voter is missing, the leader's API does not answer, and no check has explained that yet.
+    If the previous leader is frozen, the new one can need 15 s from its election to the first write.
+    """
+    received = vote.credible.get(vote.leader or "")
+    if received is None or not received.report.api_down:
+        return False
+    is_explained = any(peer == vote.leader for _, peer in received.report.checks)
+    return not is_explained and any(voter.absence for voter in voters.values())
+
+
+def _work(
+    vote: Vote,
+    voters: Mapping[str, Voter],
+    quorum: Quorum | None,
+    problems: Sequence[Problem],
+    *,
+    has_leader: bool | None,
+) -> bool | None:
+    """Return whether writes work. Both True and False need proof. Without proof, the result is None."""
+    firing = (problem for problem in problems if problem.phase is Phase.FIRING)
+    if any(problem.blocks_writes and problem.cause is not PROBES_FAIL for problem in firing):
+        return False
+    is_doubted = any(problem.check.affects_writes and problem.cause is not RECURRING for problem in problems)
+    if quorum is None or not has_leader or is_doubted:
+        return None
+    return leader_commits(vote, voters, quorum.quorum) or None
+
+
+def leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool:
+    """Return whether the leader can commit, and most servers can probably forward writes to it.
+
+    ``needed`` is the number of voters in a quorum. Forwarding is assumed to work unless a sidecar reports
+    that it can't connect to the leader, or that requests do not reach the leader.
+    """
+    taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
+    if vote.leader is None or vote.leader not in voters:
+        return len(taking_part) >= needed > len(vote.cannot_forward())
+    cut_off = vote.cannot_connect(vote.leader) | vote.cannot_forward()
+    unheard = taking_part - {vote.leader, *vote.credible}
+    down = voters.keys() - taking_part if cut_off & taking_part else set()
+    # Estimate the worst case for how many voters can't forward writes to the leader. ``cut_off`` are the
+    # voters known to be unable to. If there is one, assume the same of the working voters without a report
+    # (``unheard``). If a voter in ``cut_off`` is itself working, add the voters that are ``down``.
+    may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
+    return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward
