@@ -133,9 +133,16 @@ class WriteRequest(NamedTuple):
 
     ``doctor`` shows it if the server does not accept the request.
     """
-    body: Mapping[str, object] | None = None
+    body: Mapping[str, object] | int | None = None
+    """The body of the request, which is sent as JSON."""
     answer: bytes = b""
     """How the body of a successful response begins, if the status alone does not show success."""
+    has_own_keys: bool = False
+    """Whether each sidecar should use its own key below ``path``. See ``probe_key.py`` for the reason."""
+
+    def path_of(self, key: str) -> str:
+        """Return the path for a sidecar's own ``key``. On a system without such keys, that is ``path``."""
+        return f"{self.path}/{key}" if self.has_own_keys else self.path
 
 
 class Adapter(ABC):

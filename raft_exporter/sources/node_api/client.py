@@ -55,6 +55,13 @@ A refused connection marks the endpoint as down at once.
 """
 
 
+class ConnectTimeoutError(NodeError):
+    """No connection was established in time, so the server has not received the request."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__("timeout", message)
+
+
 def socket_of(url: str) -> str:
     """Return the path of the Unix socket in a URL, or an empty text."""
     return url.removeprefix("unix://") if url.startswith("unix://") else ""
@@ -171,11 +178,23 @@ class Api:
         """Send a POST request with a JSON body. NodeError as for :meth:`get`."""
         return await self.send("POST", path, body)
 
-    async def send(self, method: str, path: str, body: object = None) -> HttpAnswer:
-        """Send a request without the throttle, with an optional JSON body. NodeError as for :meth:`get`."""
-        return await self._send(method, path, self.timeout, body)
+    async def send(
+        self, method: str, path: str, body: object = None, connect_timeout: float | None = None
+    ) -> HttpAnswer:
+        """Send a request without the throttle, with an optional JSON body. NodeError as for :meth:`get`.
 
-    async def _send(self, method: str, path: str, seconds: float, body: object = None) -> HttpAnswer:
+        ConnectTimeoutError if a new connection and its TLS handshake take over ``connect_timeout`` s.
+        """
+        return await self._send(method, path, self.timeout, body, connect_timeout)
+
+    async def _send(
+        self,
+        method: str,
+        path: str,
+        seconds: float,
+        body: object = None,
+        connect_timeout: float | None = None,
+    ) -> HttpAnswer:
         import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 
         name = without_query(path) or "the request"
@@ -186,7 +205,7 @@ class Api:
                 json=body,
                 headers=self._headers,
                 allow_redirects=False,
-                timeout=aiohttp.ClientTimeout(total=seconds),
+                timeout=aiohttp.ClientTimeout(total=seconds, sock_connect=connect_timeout),
                 ssl=self._context if self._context is not None else True,
                 server_hostname=self._tls.server_name,
             ) as response:
@@ -199,6 +218,10 @@ class Api:
                 if response.status == 400 and body.startswith(_TLS_REQUIRED):
                     raise NodeError("tls", f"{name}: the server requires TLS: start the URL with https:")
                 return HttpAnswer(response.status, response.content_type, body)
+        except aiohttp.ConnectionTimeoutError as error:
+            raise ConnectTimeoutError(
+                f"{name}: no connection within {connect_timeout or seconds:g} s"
+            ) from error
         except TimeoutError as error:
             raise NodeError("timeout", f"{name}: no answer within {seconds:g} s") from error
         except (aiohttp.ClientSSLError, ssl.SSLError) as error:

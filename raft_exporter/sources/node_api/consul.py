@@ -90,6 +90,7 @@ class ConsulAdapter(Agent):
     write_request = WriteRequest(
         "PUT",
         "/v1/kv/raft-exporter/probe?cas=1",
+        body=1,  # one byte, so that no version of Consul can skip the write because it is empty
         status=200,
         answer=b"false",
         permission="write on the key raft-exporter/probe",

@@ -192,8 +192,9 @@ class VaultAdapter(Adapter):
         "DELETE",
         "/v1/cubbyhole/raft-exporter",
         status=204,
-        permission="delete on the path cubbyhole/raft-exporter",
+        permission="delete on the paths cubbyhole/raft-exporter and cubbyhole/raft-exporter/+",
         requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
+        has_own_keys=True,
     )
     delivers = Adapter.delivers | {
         needs.MAIN_LOOPS: Condition.TOKEN,

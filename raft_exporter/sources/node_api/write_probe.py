@@ -27,7 +27,8 @@ from raft_exporter.runtime.tasks import start_once
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import WriteRequest
-from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.client import Api, ConnectTimeoutError
+from raft_exporter.sources.node_api.probe_key import ProbeKey
 from raft_exporter.sources.node_api.throttle import PATIENT
 
 _log = logging.getLogger(__name__)
@@ -49,6 +50,12 @@ _LONGEST_PAUSE: Final = 300.0
 
 The pause is long because Consul logs each forbidden request.
 """
+_CONNECT_TIMEOUT: Final = FAILED_AFTER - 1.0
+"""Seconds to wait for a new connection.
+
+This timeout ends before the probe's own, so that a firewall which drops packets does not look like a server
+that has received the write and hangs.
+"""
 _STEP: Final = 1.0
 """Seconds between two checks for a new leader or a new token, while the probe waits."""
 _MAX_ERROR: Final = 200
@@ -59,6 +66,8 @@ _FAILURES: Final = {"redirect", "refused", "timeout"}
 After any other error, the result is "can't tell". For example, a TLS error can be caused by the sidecar's own
 files.
 """
+_NO_CONNECTION: Final = {"refused", "unreachable", "tls"}
+"""The errors of a request that was never sent."""
 _RATE_LIMIT: Final = re.compile(r"rate limit", re.IGNORECASE)
 _TOKEN: Final = re.compile(r"permission denied|ACL (token )?(not found|expired)", re.IGNORECASE)
 _BY_DESIGN: Final = re.compile(r"must be running version|DR secondary")
@@ -67,6 +76,14 @@ _BY_DESIGN: Final = re.compile(r"must be running version|DR secondary")
 None of these errors is an outage. They are recognized by their text, because some server versions send them
 with a status of 500 or more, which would count as a failed write.
 """
+_SEALED: Final = re.compile(r"(error performing token check: )?(Vault|OpenBao) is (sealed|not initialized)")
+"""The whole error of a server that takes no part in its cluster.
+
+A part of the text is not enough, because a running server can quote this error from the Vault that holds its
+encryption key.
+"""
+_OVERLOADED: Final = re.compile(r"overloaded", re.IGNORECASE)
+"""The error with which Vault Enterprise rejects writes that exceed its capacity."""
 
 _TURN_OFF: Final = "remove node.api.write_probe"
 _SEE_RECIPE: Final = "docs/operations.md#turn-on-the-write-probe"
@@ -81,6 +98,19 @@ class Answer(NamedTuple):
     result: WriteResult
     error: str = ""
     remedy: str = ""
+    is_received: bool = True
+    """False if the probe has not reached a running, unsealed server."""
+    is_forbidden: bool = False
+    """Whether the server has rejected the token, or the token lacks the permission."""
+    shares_key: bool = False
+    """Whether the probe has used the key of all sidecars, so that it may have waited for their probes."""
+    took: float = 0.0
+    """The seconds from the start of the probe to its result."""
+
+    @property
+    def is_late(self) -> bool:
+        """Whether the write has worked, but so late that ``WriteProbeLog`` counts it as a failure."""
+        return self.result is WriteResult.WORKED and self.took > FAILED_AFTER and not self.shares_key
 
 
 class ProbeTarget(NamedTuple):
@@ -103,6 +133,7 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
     text = text.replace(token.reveal(), "***") if token else text
     words = one_line(" ".join(text.split())[:_MAX_ERROR])
     error = f"status {answer.status}{words and ': '}{words}"
+    is_received = not _SEALED.fullmatch(text)
     if answer.status == HTTPStatus.TOO_MANY_REQUESTS or _RATE_LIMIT.search(text):
         remedy = f"raise the rate limit, or exempt {request.path.partition('?')[0]} from it"
     elif answer.status in {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN} or _TOKEN.search(text):
@@ -110,11 +141,12 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
             f"the token must be valid, and needs {request.permission}: run raft-exporter setup "
             f"--write-probe, or see {_SEE_RECIPE}"
         )
+        return Answer(WriteResult.CANT_TELL, error, remedy, is_forbidden=True)
     elif answer.status < 500 or answer.status == HTTPStatus.NOT_IMPLEMENTED or _BY_DESIGN.search(text):
         remedy = f"{request.requirement}. Otherwise, {_TURN_OFF}"
     else:
-        return Answer(WriteResult.FAILED, error)
-    return Answer(WriteResult.CANT_TELL, error, remedy)
+        return Answer(WriteResult.FAILED, error, is_received=is_received)
+    return Answer(WriteResult.CANT_TELL, error, remedy, is_received=is_received)
 
 
 def _error_text(body: bytes) -> str:
@@ -133,6 +165,7 @@ class WriteProbe:
 
     def __init__(self, now: Callable[[], float]) -> None:
         self._now = now
+        self._key = ProbeKey()
         self.log = WriteProbeLog()
         self.totals = dict.fromkeys(WriteResult, 0)
         self.durations = Histogram()
@@ -156,13 +189,19 @@ class WriteProbe:
     async def _repeat(
         self, target: Callable[[], ProbeTarget], connect: Callable[[float], Awaitable[Api]]
     ) -> None:
-        patience, repeated = FAILED_AFTER, 0
+        patience, repeated, used = FAILED_AFTER, 0, target()
         while True:
-            used, began = target(), self._now()
+            if target().token is not used.token:
+                self._key.reset()  # the new token may have a different policy
+            used = target()
             before = self.last and self.last.result
             answer = await self._probe(used, target, connect, patience)
             repeated = repeated + 1 if answer.result is before else 1
-            took = self._now() - began
+            took = answer.took
+            if answer.is_late:
+                # This may be the end of a hang, and only a quick success shows that, so probe again at once.
+                # Keep the patience: if each write takes 10 s, a wait of 5 s would never measure one.
+                continue
             if answer.result is WriteResult.WORKED:
                 patience = FAILED_AFTER
                 # Subtract the time that the probe took, modulo the interval, so that the probes stay on their
@@ -173,7 +212,7 @@ class WriteProbe:
                 continue
             if took >= patience:
                 patience = min(2 * patience, _LONGEST_WAIT)
-            for _ in range(ceil((_pause(answer.result, repeated) - took) / _STEP)):
+            for _ in range(ceil((_pause(answer, repeated) - took) / _STEP)):
                 await asyncio.sleep(_STEP)
                 if _is_new(target(), used):
                     break
@@ -197,7 +236,7 @@ class WriteProbe:
         """
         began = self._now()
         self.log.sent(began)
-        sent = start_once(PATIENT, _send(used, connect))
+        sent = start_once(PATIENT, self._send_to_allowed_key(used, connect))
         try:
             while not sent.done():
                 waited = self._now() - began
@@ -208,48 +247,76 @@ class WriteProbe:
             answer = sent.result() if sent.done() else no_answer
         finally:
             sent.cancel()
-        self._record(answer, began)
+        now = self._now()
+        answer = answer._replace(took=now - began)
+        self._record(answer, now)
         return answer
 
-    def _record(self, answer: Answer, began: float) -> None:
-        now, before = self._now(), self.last
-        self.log.answered(answer.result, now)
+    async def _send_to_allowed_key(
+        self, target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]
+    ) -> Answer:
+        """Send the request for this sidecar's own key, or for the shared key if the policy allows only that.
+
+        Both requests belong to one probe, so a refusal of the first one is neither counted nor logged.
+        """
+        if not target.request.has_own_keys:
+            return await _send(target, target.request.path, connect)
+        if self._key.is_due(self._now()):
+            answer = await _send(target, target.request.path_of(self._key.name), connect)
+            if answer.result is WriteResult.WORKED:
+                self._key.reset()
+            if not answer.is_forbidden:
+                return answer
+            self._key.postpone(self._now())
+        answer = await _send(target, target.request.path, connect)
+        if answer.is_forbidden:
+            self._key.reset()  # the server refuses both keys, so the cause is not an old policy
+        return answer._replace(shares_key=True)
+
+    def _record(self, answer: Answer, now: float) -> None:
+        before = self.last
+        self.log.answered(answer.result, now, is_received=answer.is_received, shares_key=answer.shares_key)
         self.totals[answer.result] += 1
         self.last = answer
         if answer.result is WriteResult.WORKED:
-            self.durations.observe(now - began)
+            self.durations.observe(answer.took)
         if before is None or before.result is not answer.result:
             level = logging.INFO if answer.result is WriteResult.WORKED else logging.WARNING
             event(_log, level, "write probe", result=answer.result, error=answer.error)
 
 
-async def _send(target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]) -> Answer:
+async def _send(target: ProbeTarget, path: str, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
         # This timeout is only a safeguard: ``WriteProbe._probe`` cancels the request earlier. That method
         # measures the wait with a clock that stands still while the sidecar is paused.
         api = await connect(2 * _LONGEST_WAIT)
-        return judged(request, await api.send(request.method, request.path, request.body), target.token)
+        answer = await api.send(request.method, path, request.body, _CONNECT_TIMEOUT)
+        return judged(request, answer, target.token)
     except NodeError as error:
+        is_received = error.reason not in _NO_CONNECTION and not isinstance(error, ConnectTimeoutError)
         if error.reason in _FAILURES:
-            return Answer(WriteResult.FAILED, str(error))
-        return Answer(WriteResult.CANT_TELL, str(error), "the API of the server must answer first")
+            return Answer(WriteResult.FAILED, str(error), is_received=is_received)
+        return Answer(
+            WriteResult.CANT_TELL, str(error), "the API of the server must answer first", is_received
+        )
 
 
 def _is_new(target: ProbeTarget, used: ProbeTarget) -> bool:
     return target.token is not used.token or target.leader not in {"", used.leader}
 
 
-def _pause(result: WriteResult, repeated: int) -> float:
+def _pause(answer: Answer, repeated: int) -> float:
     """Return the seconds from the start of an unsuccessful probe to the start of the next one.
 
-    ``repeated`` is the number of probes in a row with this ``result``. A failed probe is repeated after 1 s
-    for the first 60 times, and then at the usual interval.
+    ``repeated`` is the number of probes in a row with the result of ``answer``. A failed probe is repeated
+    after 1 s for the first 60 times, and then at the usual interval. A server that reports an overload always
+    gets the usual interval.
 
     After the result "can't tell", such as a refused token, the pauses are 5, 5, 5, 10 and 20 s, and keep
     doubling up to 300 s. The first ones are short, because a server that has just become the leader refuses a
     valid token for some seconds.
     """
-    if result is WriteResult.FAILED:
-        return _RETRY if repeated <= _QUICK_RETRIES else INTERVAL
+    if answer.result is WriteResult.FAILED:
+        return _RETRY if repeated <= _QUICK_RETRIES and not _OVERLOADED.search(answer.error) else INTERVAL
     return min(INTERVAL * 2.0 ** min(max(repeated - 3, 0), 10), _LONGEST_PAUSE)

@@ -1,6 +1,11 @@
 """The requests of the write probe, what their answers mean, and how often it asks."""
 
 import asyncio
+import json
+import logging
+import re
+import socket
+import ssl
 from contextlib import asynccontextmanager, suppress
 from itertools import pairwise
 from unittest.mock import patch
@@ -10,10 +15,11 @@ import pytest
 
 from raft_exporter.cluster.evidence import WriteResult
 from raft_exporter.cluster.input_counters import InputCounters
-from raft_exporter.config.schema import HAS_WRITE_PROBE, ApiConfig, NodeConfig
+from raft_exporter.config.schema import HAS_WRITE_PROBE, ApiConfig, NodeConfig, TlsConfig
 from raft_exporter.runtime.errors import NodeError, RedirectError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import HttpAnswer
+from raft_exporter.sources.node_api.client import Api, ConnectTimeoutError
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.node_api.source import ApiTiming, NodeSource
 from raft_exporter.sources.node_api.write_probe import ProbeTarget, WriteProbe, judged
@@ -44,7 +50,7 @@ def test_the_configuration_knows_which_systems_have_a_probe():
         ("vault", 503, "Vault is sealed", FAILED, ""),
         ("consul", 500, "Raft leader not found in server lookup mapping", FAILED, ""),
         ("nomad", 500, 'variable error: encrypt: no such key "a1" in keyring', FAILED, ""),
-        ("vault", 403, "permission denied", CANT_TELL, "delete on the path cubbyhole/raft-exporter"),
+        ("vault", 403, "permission denied", CANT_TELL, "and cubbyhole/raft-exporter/+"),
         ("consul", 403, "ACL not found", CANT_TELL, "setup --write-probe"),
         ("nomad", 500, "rpc error: ACL token expired", CANT_TELL, "the token must be valid"),
         ("vault", 429, "rate limit quota exceeded", CANT_TELL, "exempt /v1/cubbyhole/raft-exporter"),
@@ -76,22 +82,33 @@ def test_the_error_is_one_short_line_without_the_token():
 
 
 class Server:
-    """Answers each probe with ``answer``, which can be an error. With None, it never answers."""
+    """Answers each probe with ``answer``, which can be an error. With None, it never answers.
 
-    def __init__(self, answer):
+    An answer takes ``delay`` seconds. A policy that has ``only_shared_key`` refuses other keys at once.
+    """
+
+    def __init__(self, answer, *, delay=0.0, only_shared_key=False):
+        self.delay, self.only_shared_key = delay, only_shared_key
+        self.paths, self.refused_at = [], []
         self.answer, self.target = answer, ProbeTarget(VAULT, TOKEN, "n1")
         self.asked_at, self.open, self.most_open = [], 0, 0
 
     async def connect(self, _):
         return self
 
-    async def send(self, *_):
-        self.asked_at.append(round(asyncio.get_running_loop().time()))
+    async def send(self, _method, path, *_):
+        now = round(asyncio.get_running_loop().time())
+        if self.only_shared_key and path != VAULT.path:
+            self.refused_at.append(now)
+            return answer(403, "permission denied")
+        self.asked_at.append(now)
+        self.paths.append(path)
         self.open += 1
         self.most_open = max(self.most_open, self.open)
         try:
             if self.answer is None:
                 await asyncio.Event().wait()
+            await asyncio.sleep(self.delay)
         finally:
             self.open -= 1
         if isinstance(self.answer, NodeError):
@@ -159,32 +176,171 @@ async def test_a_new_leader_ends_a_request_that_waits_for_the_old_one():
 
 @pytest.mark.parametrize("refusal", [answer(403), answer(429), NodeError("tls", "not trusted")])
 async def test_it_backs_off_while_it_cannot_tell_until_it_gets_a_new_token(refusal):
-    async with probing(server := Server(refusal)) as probe:
+    server = Server(refusal)
+    server.target = server.target._replace(request=class_of("consul").write_request)
+    async with probing(server) as probe:
         await asyncio.sleep(1000.5)
         assert server.pauses() == [5, 5, 5, 10, 20, 40, 80, 160, 300, 300]
         assert probe.totals == {WORKED: 0, FAILED: 0, CANT_TELL: 11}
-        server.answer, server.target = answer(204), server.target._replace(token=Secret("new"))
+        server.answer, server.target = answer(200, "false"), server.target._replace(token=Secret("new"))
         await asyncio.sleep(1)
         assert probe.last.result is WORKED
 
 
+async def test_a_second_hang_begins_with_short_waits_again():
+    async with probing(server := Server(None)):
+        await asyncio.sleep(130)
+        server.answer = answer(204)
+        await asyncio.sleep(7)
+        server.answer, server.asked_at = None, []
+        await asyncio.sleep(40)
+        assert server.pauses() == [5, 10, 20]
+
+
+async def test_a_lost_leader_does_not_count_as_a_new_one():
+    async with probing(server := Server(None)):
+        await asyncio.sleep(80.5)
+        server.target, server.asked_at = server.target._replace(leader=""), []
+        await asyncio.sleep(50)
+        assert server.asked_at == []
+
+
+async def test_an_overloaded_server_gets_no_faster_probes():
+    async with probing(server := Server(answer(503, '{"errors":["overloaded, try again later"]}'))) as probe:
+        await asyncio.sleep(22)
+        assert (server.pauses(), probe.totals[FAILED]) == ([5] * 4, 5)
+
+
+async def test_late_successes_count_as_one_failure_but_as_worked_in_the_metrics():
+    async with probing(server := Server(answer(204), delay=8)) as probe:
+        await asyncio.sleep(40)
+        assert server.pauses() == [5, 8, 8, 8, 8]
+        assert (probe.totals[WORKED], probe.totals[FAILED], sum(probe.durations.buckets)) == (4, 1, 4)
+        state = probe.log.state(40)
+        assert (state.has_failed, state.lasted, probe.last.took) == (True, 40, 8)
+
+
+async def test_the_end_of_a_hang_is_noticed_at_once():
+    async with probing(server := Server(answer(204), delay=8)) as probe:
+        await asyncio.sleep(12)
+        server.delay = 0.1
+        await asyncio.sleep(1.2)
+        assert probe.log.state(13.2).result is WORKED
+
+
+async def test_a_late_success_on_the_shared_key_counts_as_working():
+    async with probing(server := Server(answer(204), delay=8, only_shared_key=True)) as probe:
+        await asyncio.sleep(14)
+        assert (probe.log.state(14).result, server.asked_at) == (WORKED, [0, 5])
+
+
+async def test_each_sidecar_keeps_a_key_of_its_own():
+    servers = [Server(answer(204)) for _ in range(2)]
+    for server in servers:
+        async with probing(server):
+            await asyncio.sleep(12)
+    (first,), (second,) = (set(server.paths) for server in servers)
+    assert first != second
+    assert re.fullmatch(r"/v1/cubbyhole/raft-exporter/[0-9a-f]{16}", first)
+
+
+async def test_the_policy_of_an_earlier_release_causes_no_warning_and_few_requests(caplog):
+    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
+        await asyncio.sleep(998)
+        assert (server.asked_at[0], set(server.pauses())) == (0, {5})
+        assert server.refused_at == [0, 5, 15, 35, 75, 155, 315, 615, 915]
+        assert (probe.totals, probe.last.shares_key) == ({WORKED: 200, FAILED: 0, CANT_TELL: 0}, True)
+    assert [each for each in caplog.records if each.levelno >= logging.WARNING] == []
+
+
+@pytest.mark.parametrize(("refused_for", "noticed_within"), [(2, 5), (12, 5), (916, 300)])
+async def test_it_returns_to_its_own_key_when_that_is_allowed(refused_for, noticed_within):
+    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
+        await asyncio.sleep(refused_for)
+        server.only_shared_key = False
+        await asyncio.sleep(noticed_within)
+        assert not probe.last.shares_key
+
+        server.only_shared_key = True  # a later brief refusal must not inherit the long pause
+        await asyncio.sleep(5)
+        server.only_shared_key = False
+        await asyncio.sleep(5)
+        assert not probe.last.shares_key
+
+
+async def test_a_new_token_tries_the_own_key_with_the_next_probe():
+    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
+        await asyncio.sleep(401)
+        server.only_shared_key, server.target = False, server.target._replace(token=Secret("new"))
+        await asyncio.sleep(5)
+        assert not probe.last.shares_key
+
+
+async def test_a_token_that_is_refused_for_both_keys_cannot_tell_and_keeps_its_own_key():
+    async with probing(server := Server(answer(403, "permission denied"))) as probe:
+        await asyncio.sleep(1000)
+        assert (probe.totals, len(server.paths)) == ({WORKED: 0, FAILED: 0, CANT_TELL: 11}, 22)
+        server.answer, server.paths = answer(204), []
+        await asyncio.sleep(300)
+        assert (probe.last.result, VAULT.path in server.paths) == (WORKED, False)
+
+
+@pytest.mark.parametrize(
+    ("failure", "is_received"),
+    [
+        (NodeError("refused", "Connection refused"), False),
+        (ConnectTimeoutError("no connection"), False),
+        (answer(503, '{"errors":["Vault is sealed"]}'), False),
+        (answer(503, '{"errors":["error performing token check: Vault is sealed"]}'), False),
+        (answer(503, '{"errors":["Vault is not initialized"]}'), False),
+        (answer(500, "failed to encrypt: Code: 503. Errors: * Vault is sealed"), True),
+        (answer(500, "local node not active but active cluster node not found"), True),
+        (RedirectError("status 307", "https://n1"), True),
+        (None, True),
+    ],
+)
+async def test_a_failure_shows_whether_a_running_server_has_received_the_probe(failure, is_received):
+    async with probing(Server(failure)) as probe:
+        await asyncio.sleep(7)
+        state = probe.log.state(7)
+        assert (probe.last.result, state.has_failed, state.is_received) == (FAILED, True, is_received)
+
+
+async def test_a_connection_that_is_never_established_differs_from_a_missing_answer():
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        address, context = f"127.0.0.1:{silent.getsockname()[1]}", ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        async with aiohttp.ClientSession() as session:
+            api = Api(session, f"https://{address}", PATIENCE, headers={}, tls=TlsConfig(), context=context)
+            with pytest.raises(ConnectTimeoutError):
+                await api.send("DELETE", "/", None, 0.05)
+            api = Api(session, f"http://{address}", 0.05, headers={}, tls=TlsConfig(), context=None)
+            with pytest.raises(NodeError, match="no answer"):
+                await api.send("DELETE", "/", None, PATIENCE)
+
+
+def test_the_probe_on_consul_has_a_body_of_one_byte():
+    assert len(json.dumps(class_of("consul").write_request.body)) == 1
+
+
 async def test_it_waits_for_the_first_answer_of_the_server_and_follows_no_redirect(tmp_path):
     (tmp_path / "token").write_text("hvs.secret")
-    probed, probe = asyncio.Event(), WriteProbe(asyncio.get_running_loop().time)
+    with patch("secrets.token_hex", return_value="own"):
+        probed, probe = asyncio.Event(), WriteProbe(asyncio.get_running_loop().time)
+    path = VAULT.path_of("own")
     record = probe.log.answered
-    probe.log.answered = lambda *result: (record(*result), probed.set())
-    node = Node({VAULT.path: returns(b"", 307, headers={"Location": "/elsewhere"})})
+    probe.log.answered = lambda *result, **details: (record(*result, **details), probed.set())
+    node = Node({path: returns(b"", 307, headers={"Location": "/elsewhere"})})
     async with served(node) as url, aiohttp.ClientSession() as session:
         config = NodeConfig(api=ApiConfig(url=url, kind="vault", token_file=str(tmp_path / "token")))
         timing = ApiTiming(PATIENCE, PATIENCE)
         source = NodeSource(config, session, timing=lambda: timing, take=print, inputs=InputCounters())
         task = asyncio.create_task(source.probe_writes(probe, str))
         await source.poll()
-        assert VAULT.path not in node.paths()
+        assert path not in node.paths()
         node.answers["/v1/sys/health"] = returns({"initialized": True, "sealed": True, "standby": True}, 503)
         await source.poll()
         await probed.wait()
-        assert (probe.last.result, node.requested[-1]) == (FAILED, VAULT.path)
+        assert (probe.last.result, node.requested[-1]) == (FAILED, path)
         task.cancel()
         await asyncio.wait([task])
     assert "/elsewhere" not in node.requested
