@@ -38,17 +38,18 @@ class Administrator(NamedTuple):
 
     @property
     def can_add_probe_rule(self) -> bool:
-        """Whether the cluster has our policy without the rule for the write probe."""
-        return self.policy is not None and self.system.is_read_only_policy(self.policy)
+        """Whether the cluster has our policy without the rule for the write probe, or with only a part."""
+        return self.policy is not None and self.rules(write_probe=True) != self.policy
 
     def rules(self, *, write_probe: bool) -> str:
         """Return the rules that the policy will have after ``setup``.
 
-        The rule for the write probe is added only to a new policy, or to our unchanged read-only policy.
+        The rule for the write probe is added only to a new policy, or to our unchanged policy.
         """
         rules = self.system.policy if self.policy is None else self.policy
-        if write_probe and self.system.is_read_only_policy(rules):
-            return f"{rules.rstrip()}\n{self.system.probe_rule}"
+        missing = self.system.missing_probe_rule(rules)
+        if write_probe and missing and self.system.is_our_policy(rules):
+            return f"{rules.rstrip()}\n{missing}"
         return rules
 
     def add_probe_rule(self) -> None:

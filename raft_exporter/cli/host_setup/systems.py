@@ -71,8 +71,18 @@ class ServerSystem(ABC):
         return _bare(rules) in map(_bare, (self.policy, *self.earlier_policies))
 
     def is_our_policy(self, rules: str) -> bool:
-        """Return whether these rules are our read-only policy, with or without :attr:`probe_rule`."""
-        return self.is_read_only_policy(_bare(rules).removesuffix(_bare(self.probe_rule)))
+        """Return whether these rules are our read-only policy, plus any parts of :attr:`probe_rule`."""
+        rules = _bare(rules)
+        for part in reversed(self.probe_rule.split("\n\n")):
+            rules = rules.removesuffix(_bare(part))
+        return self.is_read_only_policy(rules)
+
+    def missing_probe_rule(self, rules: str) -> str:
+        """Return the parts of :attr:`probe_rule` that ``rules`` lack. Empty lines separate the parts.
+
+        For example, Vault's policy of release 0.8.0 has the first part, and lacks the second.
+        """
+        return "\n\n".join(part for part in self.probe_rule.split("\n\n") if _bare(part) not in _bare(rules))
 
     def has_policy(self, api: ServerConnection) -> bool:
         """Return whether the token of ``api`` has the policy named raft-exporter."""
@@ -82,13 +92,17 @@ class ServerSystem(ABC):
         """Return why the write probe can't work on this server with any token. Empty if it can."""
         return ""
 
-    def send_write_probe(self, api: ServerConnection) -> None:
-        """Send the request of the write probe once. It changes no data."""
+    def send_write_probe(self, api: ServerConnection, *, shares_key: bool = False) -> None:
+        """Send the request of the write probe once. It changes no data.
+
+        With ``shares_key``, the request names the key that sidecars share if they may not use their own.
+        """
         request = self.write_request
-        answer = api.send(request.method, request.path, request.body)
+        path = request.path if shares_key else request.path_of("setup")
+        answer = api.send(request.method, path, request.body)
         # A probe can succeed with an error status: Nomad's probe causes a conflict on purpose.
         if answer.status != request.status:
-            api.accepted(request.path, answer)
+            api.accepted(path, answer)
 
     def other_policies(self, api: ServerConnection) -> list[str]:
         """Return the policies of a token that are not known to be read-only."""

@@ -16,13 +16,13 @@ from raft_exporter.cli.host_setup.systems import POLICY
 from raft_exporter.runtime.errors import SetupError, system_reason
 
 
-def probe_error(plan: SidecarPlan) -> SetupError | None:
+def probe_error(plan: SidecarPlan, *, shares_key: bool = False) -> SetupError | None:
     """Send one write probe with the sidecar's token, and return its error, or None if it works.
 
     The token can't read its own policy, so only this request shows whether it has the permission.
     """
     try:
-        plan.system.send_write_probe(plan.with_token)
+        plan.system.send_write_probe(plan.with_token, shares_key=shares_key)
     except SetupError as error:
         return error
     return None
@@ -61,6 +61,10 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     ``setup`` can't grant the permission in that way. With ``--join``, a refusal causes only a warning.
     """
     system, token, error = plan.system, plan.files.wanted.get(NODE_TOKEN), probe_error(plan)
+    if error and error.is_refusal and system.write_request.has_own_keys:
+        error = probe_error(plan, shares_key=True)
+        if error is None and options.write_probe:
+            _plan_own_keys(plan, options)
     if error is None:
         return
     if not error.is_refusal:
@@ -76,7 +80,33 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
         return
     if token is None:
         raise SetupError(f"{system.title} requires a token for the write probe: {how_to_name_token(plan)}")
-    needs = f"for the write probe, the token in {token.origin} needs {_permission(plan)}"
+    plan.policy_editor = _policy_editor(
+        plan, options, f"for the write probe, the token in {token.origin} needs {_permission(plan)}"
+    )
+
+
+def _plan_own_keys(plan: SidecarPlan, options: SetupOptions) -> None:
+    """Plan to allow a key for each sidecar, for a token that may use only the shared key.
+
+    The probe also works with the shared key. So if ``setup`` can't change the policy, for example without an
+    administrator's token, it only adds a warning.
+    """
+    if plan.system.name in options.joined:
+        return  # with --join, ``setup`` never changes the policy
+    try:
+        plan.policy_editor = _policy_editor(plan, options, f"the token needs {_permission(plan)}")
+    except SetupError as error:
+        plan.warnings.append(
+            f"the write probe works, but the sidecars share one key. For a key each: {error}"
+        )
+
+
+def _policy_editor(plan: SidecarPlan, options: SetupOptions, needs: str) -> shell.Administrator:
+    """Return the administrator who can add the probe's rule to the policy of the sidecar's token.
+
+    SetupError if that is not possible. ``needs`` names the missing permission in the error.
+    """
+    system = plan.system
     if options.token or not system.has_policy(plan.with_token):
         raise SetupError(f"{needs}: add it, and run setup again")
     administrator = shell.administrator(system, plan.identity, for_token=False)
@@ -84,7 +114,7 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
         raise SetupError(f"{needs}. The policy {POLICY} differs from ours: add it there, and run setup again")
     if not administrator.can_add_probe_rule:
         raise SetupError(f"{needs}. The policy {POLICY} has it: check whether another policy denies it")
-    plan.policy_editor = administrator
+    return administrator
 
 
 def _permission(plan: SidecarPlan) -> str:

@@ -1,6 +1,7 @@
 """What ``setup`` decides about the write probe. The server is a fake Nomad with one policy."""
 
 import json
+import re
 
 import pytest
 import yaml
@@ -20,7 +21,7 @@ from raft_exporter.runtime import units
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import PLAIN
 
-NOMAD = SERVER_SYSTEMS["nomad"]
+NOMAD, VAULT = SERVER_SYSTEMS["nomad"], SERVER_SYSTEMS["vault"]
 WITH_RULE = NOMAD.policy + NOMAD.probe_rule
 OTHER_RULES = 'agent { policy = "read" }'
 NEEDS = "needs the permission write on the variable raft-exporter/probe in the namespace default"
@@ -80,9 +81,9 @@ def nomad(tmp_path, monkeypatch):
     return server
 
 
-def planned(token=None, joined=None, **options):
-    server = LocalServer(NOMAD, (("127.0.0.1", 4646),), "")
-    (found,) = plan.plan_host([server], ["nomad"], SetupOptions(None, token, joined or {}, **options))
+def planned(token=None, joined=None, system=NOMAD, **options):
+    server = LocalServer(system, (("127.0.0.1", 4646),), "")
+    (found,) = plan.plan_host([server], [system.name], SetupOptions(None, token, joined or {}, **options))
     return found
 
 
@@ -172,6 +173,60 @@ def test_nomads_policy_of_an_earlier_version_is_ours_and_gets_only_the_rule_for_
     run(write_probe=True)
     assert nomad.rules == earlier + SERVER_SYSTEMS["nomad"].probe_rule
     assert SERVER_SYSTEMS["nomad"].is_our_policy(nomad.rules)
+
+
+class Vault:
+    """Has the policy that release 0.8.0 writes for the write probe."""
+
+    def __init__(self):
+        self.rules = f'{VAULT.policy}path "cubbyhole/raft-exporter" {{\n  capabilities = ["delete"]\n}}\n'
+
+    def send(self, method, path, body=None):
+        if method == "DELETE":
+            rule = re.sub(r"(?<=raft-exporter/).+", "+", path.removeprefix("/v1/"))
+            return ServerAnswer(204 if f'"{rule}"' in self.rules else 403, "")
+        if method == "PUT":
+            self.rules = body["policy"]
+        member = {"address": "127.0.0.1:8201", "voter": True}
+        data = {"policy": self.rules, "policies": ["raft-exporter"], "config": {"servers": [member]}}
+        return ServerAnswer(200, {"sealed": False, "cluster_id": "a", "data": data})
+
+
+@pytest.fixture
+def vault(nomad, monkeypatch):
+    """The host has a running sidecar with the write probe, and an administrator's token."""
+    server = Vault()
+    monkeypatch.setattr(ServerConnection, "send", lambda _, *request: server.send(*request))
+    monkeypatch.setattr("os.environ", {"VAULT_TOKEN": "administrator", "HOME": str(units.ROOT)})
+    PLAIN.config.write_text(config_text(write_probe=True))
+    return server
+
+
+def test_the_option_adds_only_the_own_keys_to_the_policy_of_an_earlier_release(vault):
+    earlier = vault.rules
+    assert run(system=VAULT) == []
+    rule, *_ = changes.changes_for([planned(system=VAULT, write_probe=True)], None)
+    assert rule.details == ['path "cubbyhole/raft-exporter/+" {', '  capabilities = ["delete"]', "}"]
+    rule.make()
+    assert vault.rules.startswith(earlier)
+    assert VAULT.is_our_policy(vault.rules)
+    assert run(system=VAULT, write_probe=True) == []
+
+
+@pytest.mark.parametrize("obstacle", ["set VAULT_TOKEN", "differs from ours"])
+def test_a_shared_key_that_setup_cannot_change_causes_only_a_warning(vault, monkeypatch, obstacle):
+    if obstacle == "set VAULT_TOKEN":
+        monkeypatch.delenv("VAULT_TOKEN")
+    else:
+        vault.rules += 'path "other" {}'
+    (warning,) = planned(system=VAULT, write_probe=True).warnings
+    assert ("the write probe works" in warning, obstacle in warning) == (True, True)
+    assert run(system=VAULT, write_probe=True) == []
+
+
+def test_a_host_joins_a_cluster_with_the_shared_key_without_a_warning(vault):
+    found = planned(system=VAULT, joined={"vault": planned(system=VAULT).shared()}, write_probe=True)
+    assert (found.warnings, found.policy_editor) == ([], None)
 
 
 def test_a_policy_that_differs_stays_and_the_permission_is_named(nomad):
