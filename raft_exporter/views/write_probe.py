@@ -8,19 +8,28 @@ from typing import Final
 from raft_exporter.cluster.evidence import WriteResult
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.schema import HAS_WRITE_PROBE, NO_WRITE_PROBE
-from raft_exporter.sources.node_api.write_probe import WriteProbe
+from raft_exporter.health.inputs.write_probe import FAILED_AFTER
+from raft_exporter.sources.node_api.write_probe import Answer, WriteProbe
 from raft_exporter.views.api_responses import NOT_USED, Check
 from raft_exporter.views.times import duration
 
 _NAME: Final = "write probe"
 _SEE_STATUS: Final = "raft-exporter status shows whether writes through the other servers work"
 _TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exporter setup --write-probe"
+_SHARED_KEY: Final = Check(
+    "own probe key",
+    None,
+    NOT_USED,
+    "the policy allows only one key for all sidecars, so very slow writes can go unnoticed: with an "
+    "administrator's token, run raft-exporter setup --write-probe, or see "
+    "docs/operations.md#give-each-sidecar-its-own-key",
+)
 
 
 def write_probe_checks(
     probe: WriteProbe | None, system: str | None, state: ClusterState, now: float
 ) -> Iterator[Check]:
-    """Yield the line of ``doctor`` about the write probe. ``probe`` is None if the probe is off.
+    """Yield the lines of ``doctor`` about the write probe. ``probe`` is None if the probe is off.
 
     If the probe is off, the check is a hint to turn it on, and appears only if ``system`` supports the probe.
     """
@@ -31,13 +40,16 @@ def write_probe_checks(
         yield Check(_NAME, False, NO_WRITE_PROBE, "remove node.api.write_probe, or --write-probe")
     else:
         yield _result(probe, now)
+        if probe.last and probe.last.shares_key and probe.last.result is WriteResult.WORKED:
+            yield _SHARED_KEY
 
 
 def _result(probe: WriteProbe, now: float) -> Check:
     present, last = probe.log.state(now), probe.last
     if present.has_failed:
-        error = last.error if last and last.result is WriteResult.FAILED else "no answer"
-        return Check(_NAME, False, f"has failed for {duration(present.lasted)}: {error}", _SEE_STATUS)
+        return Check(
+            _NAME, False, f"has failed for {duration(present.lasted)}: {_failure(last)}", _SEE_STATUS
+        )
     if last is None:
         return Check(_NAME, None, "has no result yet")
     if last.result is WriteResult.CANT_TELL:
@@ -46,4 +58,11 @@ def _result(probe: WriteProbe, now: float) -> Check:
         return Check(
             _NAME, False if probe.log.is_refused(now) else None, f"can't tell: {last.error}", last.remedy
         )
-    return Check(_NAME, True, f"worked {duration(present.worked)} ago")
+    return Check(_NAME, True, f"worked {duration(present.worked)} ago, and took {duration(last.took)}")
+
+
+def _failure(last: Answer | None) -> str:
+    """Return why the probes count as failed. ``last`` is the latest result, and a later probe may be open."""
+    if last and last.is_late:
+        return f"the last write took {duration(last.took)}, and the limit is {FAILED_AFTER:g}s"
+    return last.error if last and last.result is WriteResult.FAILED else "no answer"

@@ -29,7 +29,7 @@ def checks(probe, now=1.0, system="vault"):
 @pytest.mark.parametrize(
     ("answer", "now", "ok", "text"),
     [
-        (Answer(WORKED), 3.0, True, "worked 3.00s ago"),
+        (Answer(WORKED, took=1.6), 3.0, True, "worked 3.00s ago, and took 1.60s"),
         (Answer(FAILED, "status 500: no key"), 75.0, False, "has failed for 1m15s: status 500: no key"),
         (Answer(CANT_TELL, "status 403", "add it"), 3.0, None, "can't tell: status 403"),
         (Answer(CANT_TELL, "status 403", "add it"), 15.0, False, "can't tell: status 403"),
@@ -48,6 +48,26 @@ def test_an_earlier_success_does_not_hide_a_probe_that_hangs():
     probe.log.sent(5.0)
     (check,) = checks(probe, 25.0)
     assert (check.ok, check.text) == (False, "has failed for 20s: no answer")
+
+
+def test_a_late_success_shows_how_long_the_write_took():
+    probe = WriteProbe(float)
+    probe.log.sent(0.0)
+    probe.log.answered(WORKED, 12.0)
+    probe.log.sent(12.0)
+    probe.last = Answer(WORKED, took=12.0)
+    (check,) = checks(probe, 20.0)
+    assert (check.ok, check.text) == (
+        False,
+        "has failed for 20s: the last write took 12s, and the limit is 5s",
+    )
+
+
+def test_the_shared_key_gets_only_an_optional_hint():
+    result, key = checks(answered(Answer(WORKED, shares_key=True)))
+    assert (result.ok, key.ok, key.text) == (True, None, "not used")
+    assert "setup --write-probe" in key.hint
+    assert len(checks(answered(Answer(CANT_TELL, shares_key=True)))) == 1
 
 
 def test_a_probe_without_a_result_is_not_ok():
