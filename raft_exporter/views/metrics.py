@@ -332,8 +332,8 @@ WRITE_PROBE_DURATION: Final = Metric(
 WRITES_BLOCKED: Final = Metric(
     "raft_cluster_writes_blocked_seconds_total",
     _C,
-    "Time in which the write probes through most voters failed, or took over 2 s. A sidecar that is alone "
-    "counts by its own probe. There is no series while no probe can tell.",
+    "Time in which the write probes through most voters failed, or took over 2 s. A sidecar without the "
+    "others' reports counts by its own probe. There is no series while no probe can tell.",
 )
 
 PEER_INFO: Final = Metric(

@@ -200,10 +200,15 @@ class ProbingSidecars(Sidecars):
         self.probes = {node: WriteProbeLog() for node in probing or members}
         self.results = {}
         """The result of the probe through each server, if it is not the default. None: it gets no answer."""
-        self._open = set()
+        self.unreceived = set()
+        """The sidecars whose probes fail at a closed API port."""
+        self.write_takes = 0.0
+        """The seconds of a write that works. If it is slow, each sidecar probes only every 5 s."""
+        self._sent_at = {}
         super().__init__(size, writes=True, non_voters=non_voters)
 
     def restart(self, node, *, store=False):
+        self._sent_at.pop(node, None)
         self.probes |= {node: WriteProbeLog()} if node in self.probes else {}
         return super().restart(node, store=store)
 
@@ -214,12 +219,19 @@ class ProbingSidecars(Sidecars):
 
     def _observed(self, node):
         if log := self.probes.get(node):
-            if node not in self._open:
-                log.sent(self.now)
-            usual = WriteResult.WORKED if self._follows(node) else WriteResult.FAILED
-            result = self.results.get(node, None if {node, self.leader} & self.frozen else usual)
-            self._open = self._open - {node} if result else self._open | {node}
-            if result:
-                log.answered(result, self.now)
+            self._probe(node, log)
             self[node].sidecar = replace(self[node].sidecar, write_probe=log.state(self.now))
         return super()._observed(node)
+
+    def _probe(self, node, log):
+        is_due = not self.write_takes or log.state(self.now).has_failed or self.now % 5 == int(node[1:]) / 2
+        if node not in self._sent_at and is_due:
+            self._sent_at[node] = self.now
+            log.sent(self.now)
+        is_received = node not in self.dead | self.unreceived
+        usual = WriteResult.WORKED if self._follows(node) and is_received else WriteResult.FAILED
+        result = self.results.get(node, None if {node, self.leader} & self.frozen else usual)
+        needs = self.write_takes if result is WriteResult.WORKED else 0.0
+        if result and node in self._sent_at and self.now - self._sent_at[node] >= needs:
+            log.answered(result, self.now, is_received=is_received)
+            del self._sent_at[node]

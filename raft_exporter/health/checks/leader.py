@@ -495,7 +495,7 @@ OWN_PROBE_FAILS: Final = Cause(
     "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
     "the write probe. Read the leader's log, and check its disk. Do not restart a server without knowing "
     "the cause.",
-    "Writes through {member} fail, and no sidecar sees them work elsewhere. Writes may be blocked.",
+    "The sidecar's write probe fails, and no other sidecar sees writes work. Writes may be blocked.",
 )
 
 

@@ -155,11 +155,11 @@ def _end_if_over(outage: Outage, writes: Writes) -> None:
     If it stays unknown whether they work, the outage ends with its last evidence. For example, the quorum
     returns, but the servers reject the sidecars' token for an hour. That hour is not a part of the outage.
     """
-    if writes.work or writes.probes.work:
+    outage.has_exact_end = outage.is_measured and writes.probes.work
+    if outage.has_exact_end or writes.at - outage.end >= _UNSEEN:
+        outage.is_over = True
+    elif writes.work or writes.probes.work:
         outage.end, outage.is_over = writes.at, True
-        outage.has_exact_end = outage.is_measured and writes.probes.work
-    elif writes.at - outage.end >= _UNSEEN:
-        outage.is_over, outage.has_exact_end = True, False
 
 
 def _take_reported_start(outage: Outage, reported_starts: Iterable[float]) -> None:

@@ -60,7 +60,9 @@ class WriteProbeLog:
     ) -> None:
         """Record the result of the probe that was sent last.
 
-        ``is_received`` is false if the probe failed without reaching a running, unsealed server.
+        ``is_received`` is false if the probe failed without reaching a running, unsealed server. When a
+        server receives the probes again, a new series of failures begins. For example, a server was down for
+        an hour, and has no leader for 3 s after its start. That is no outage of an hour.
 
         A success after more than ``FAILED_AFTER`` counts as a failure, unless the probe ``shares_key`` with
         the other sidecars. It may then have waited only for their probes, which a client does not.
@@ -71,7 +73,7 @@ class WriteProbeLog:
         25 s.
         """
         sent_at = now if self._sent_at is None else self._sent_at
-        if self.is_refused(now):
+        if self.is_refused(now) or (is_received and not self._is_received):
             self._failing_since = None
         if result is WriteResult.WORKED and now - sent_at > FAILED_AFTER and not shares_key:
             result = WriteResult.FAILED

@@ -17,6 +17,7 @@ from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.history.writes import Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from tests.cluster.story import unanswered
@@ -68,7 +69,8 @@ def of_cause(story, check, cause, profile):
         check=check, cause=cause, members=["n1"] if check.subject is Subject.NODE else members, own=True
     )
     may_lead = cause is not None and cause.name == MAY_LEAD.name
-    verdict = replace(story.health.verdict(story.table, story.now), writes=None if may_lead else True)
+    writes = Writes(state=WriteState.UNKNOWN if may_lead else WriteState.GOOD)
+    verdict = replace(story.health.verdict(story.table, story.now), writes=writes)
     return with_writes(worded(problem, story.table, SidecarStatus(profile=profile)), verdict, 3)
 
 

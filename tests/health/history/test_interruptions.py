@@ -55,3 +55,18 @@ def test_interruptions_for_which_another_check_has_paged_raise_no_second_page(pa
         since = now - now % 19 if now % 19 < 11 else None
         window.update(since, now, 3, paged_at=paged_at if now > paged_at else -1)
     assert (window.recurring_since is not None) is recur
+
+
+@pytest.mark.parametrize(("quick_at", "recur"), [(lambda now: now - now % 5 - 1, True), (lambda _: 0, False)])
+def test_only_a_quick_write_separates_two_interruptions_of_the_probes(quick_at, recur):
+    window = Interruptions()
+    for now in range(5, 100):
+        window.update(now - now % 5 if now % 5 < 3 else None, now, 3, quick_at=quick_at(now))
+    assert (window.recurring_since is not None) is recur
+
+
+def test_an_interruption_that_began_before_another_page_does_not_count_even_if_it_ends_later():
+    window = Interruptions()
+    for now in range(1, 95):
+        window.update(now - now % 19 if now % 19 < 11 else None, now, 3, paged_at=5 if now > 5 else -1)
+    assert window.recurring_since is None

@@ -75,9 +75,9 @@ def test_a_late_success_works_if_the_probe_may_have_waited_for_those_of_other_si
     assert log.state(16) == WriteProbeState(WORKED, 1, 1, took=10)
 
 
-def test_the_state_says_whether_a_server_has_received_the_last_probe():
+def test_failures_that_a_server_receives_do_not_count_from_those_that_none_received():
     log = log_of()
     log.answered(FAILED, 0, is_received=False)
     assert log.state(1) == WriteProbeState(FAILED, 1, is_received=False)
     log.answered(FAILED, 2)
-    assert log.state(3) == WriteProbeState(FAILED, 3)
+    assert log.state(3) == WriteProbeState(FAILED, 1)

@@ -1,0 +1,234 @@
+"""The situations that define the record of writes, and what the person on call gets in each."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.health.alerts.status import STILL_SLOW
+from raft_exporter.health.history.write_periods import impact
+from raft_exporter.health.history.writes import WriteState
+from raft_exporter.views.failed_writes import FailedWrites
+from tests.cluster.story import unanswered
+from tests.health.alerts.outages import resolutions
+from tests.health.sidecars import ProbingSidecars
+
+WORKED, FAILED, CANT_TELL = WriteResult
+GOOD, SLOW, BLOCKED, UNKNOWN = WriteState
+PAGE, UNKNOWN_PAGE = ("leader_unresponsive", "n1"), ("writes_unknown", "")
+
+
+def running(sidecars):
+    return [story for node, story in sidecars.stories.items() if node not in sidecars.stopped]
+
+
+def states(sidecars):
+    return {story.health.writes.latest.state for story in running(sidecars)}
+
+
+def alerts(sidecars):
+    return {key for story in running(sidecars) for key in story.health.exported.series}
+
+
+def blocked_seconds(sidecars):
+    return max(story.health.writes.blocked_seconds for story in running(sidecars))
+
+
+def reported(sidecars):
+    """Return the lengths of the outages in ``report``."""
+    records = [story.health.writes for story in running(sidecars)]
+    inferred, measured = (
+        [each for one in records for each in getattr(one, kind)] for kind in ("inferred", "measured")
+    )
+    return [end - start for start, end in impact(inferred, 0, sidecars.now, measured).blocked]
+
+
+def with_writes_of(seconds, sidecars=None):
+    sidecars = sidecars or ProbingSidecars()
+    sidecars.write_takes = seconds
+    return sidecars
+
+
+def without_api(sidecars, *nodes):
+    for node in nodes:
+        sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
+    return sidecars
+
+
+def only_sidecar(node):
+    sidecars = ProbingSidecars(probing=[node])
+    sidecars.stopped = sidecars.stories.keys() - {node}
+    return sidecars.restart(node).run(10)
+
+
+def test_writes_that_succeed_after_ten_seconds_are_blocked_and_page():
+    sidecars = with_writes_of(10).run(12)
+    for _ in range(35):
+        assert (states(sidecars.run(1)), sidecars.released()) == ({BLOCKED}, set())
+    assert alerts(sidecars) == {PAGE}
+
+
+@pytest.mark.parametrize(("seconds", "counts"), [(1.5, False), (3, True)])
+def test_slow_writes_that_work_do_not_page(seconds, counts):
+    sidecars = with_writes_of(seconds).run(50)
+    assert (states(sidecars), alerts(sidecars)) == ({SLOW}, set())
+    assert bool(blocked_seconds(sidecars)) is counts
+    assert sum(reported(sidecars)) <= 2 * seconds
+
+
+def test_a_pause_between_quick_writes_is_in_the_report_although_no_probe_fails():
+    sidecars = ProbingSidecars().all_probes(None).run(4).all_probes(WORKED).run(3)
+    assert reported(sidecars) == [pytest.approx(4, abs=1)]
+
+
+def test_slow_successes_after_an_outage_prove_no_repair_for_half_a_minute():
+    sidecars = with_writes_of(4, with_writes_of(10).run(15)).run(15)
+    assert (states(sidecars), sidecars.view("n2").health.unknown) == ({UNKNOWN}, STILL_SLOW)
+    assert sidecars.advice("n2", "n3").reasons == (STILL_SLOW,)
+    assert states(sidecars.run(25)) == {SLOW}
+
+
+def test_a_quick_success_proves_the_repair_at_once():
+    sidecars = with_writes_of(0, with_writes_of(10).run(15)).run(2)
+    assert (states(sidecars), sidecars.statuses()) == ({GOOD}, {"ok"})
+
+
+@pytest.mark.parametrize("leaders_probe", [WORKED, CANT_TELL])
+def test_probes_that_reach_no_server_are_no_outage(leaders_probe):
+    sidecars = without_api(ProbingSidecars(), "n2", "n3")
+    sidecars.unreceived, sidecars.results = {"n2", "n3"}, {"n1": leaders_probe}
+    assert (BLOCKED in states(sidecars.run(8)), blocked_seconds(sidecars)) == (False, 0)
+
+
+@pytest.mark.parametrize(("leaders_probe", "is_blocked"), [(WORKED, False), (None, True)])
+def test_probes_at_a_silent_api_count_only_if_no_probe_works(leaders_probe, is_blocked):
+    sidecars = without_api(ProbingSidecars(), "n2", "n3")
+    sidecars.results = {"n1": leaders_probe, "n2": None, "n3": None}
+    assert (states(sidecars.run(8)) == {BLOCKED}) is is_blocked
+
+
+def leaderless_beside_blind_sidecars(seconds):
+    """n1 answers that it has no leader. The other two sidecars can't ask their servers."""
+    sidecars = without_api(ProbingSidecars(), "n2", "n3")
+    sidecars.leader, sidecars.results = "", {"n2": CANT_TELL, "n3": CANT_TELL}
+    return sidecars.run(seconds)
+
+
+def test_one_server_without_a_leader_is_an_outage_if_no_other_probe_can_tell():
+    sidecars = leaderless_beside_blind_sidecars(15)
+    assert (states(sidecars), alerts(sidecars)) == ({BLOCKED}, {("no_leader", "")})
+    assert blocked_seconds(sidecars) == pytest.approx(15, abs=1)
+
+
+def test_a_failover_beside_such_sidecars_does_not_page():
+    sidecars = leaderless_beside_blind_sidecars(4)
+    sidecars.leader = "n1"
+    assert alerts(sidecars.run(10)) == set()
+
+
+@pytest.mark.parametrize("node", ["n1", "n2"], ids=["beside the leader", "beside a follower"])
+def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
+    sidecars = only_sidecar(node).all_probes(FAILED).run(39)
+    health = sidecars.view(node).health
+    assert (health.status, health.failed_writes) == ("unknown", FailedWrites(node, 38.5))
+    assert (alerts(sidecars), sidecars.released() & {"n1", "n2", "n3"}) == (set(), set())
+    assert sidecars[node].health.writes.latest.are_suspected_blocked
+    (page,) = sidecars.run(11)[node].health.exported.for_alertmanager(sidecars[node].table)
+    assert (page.problem.key, page.problem.title) == (
+        UNKNOWN_PAGE,
+        "Writes may be blocked. The sidecar's write probe fails, and no other sidecar sees writes work.",
+    )
+    sidecars.all_probes(WORKED).run(3)
+    assert (
+        sidecars[node]
+        .health.exported.series[UNKNOWN_PAGE]
+        .resolution.startswith("Writes work again, after 50 s.")
+    )
+
+
+def test_the_only_sidecar_suspects_nothing_if_only_its_api_port_is_closed():
+    sidecars = only_sidecar("n2")
+    sidecars.unreceived = {"n2"}
+    assert (alerts(sidecars.run(45)), blocked_seconds(sidecars)) == (set(), 0)
+
+
+def test_the_only_sidecar_sends_no_second_page_for_an_outage_that_it_can_name():
+    sidecars = only_sidecar("n2").all_probes(None)
+    sidecars.blocked = {("n2", "n1"): unanswered}
+    assert alerts(sidecars.run(45)) == {("leader_stalled", "n1")}
+
+
+def test_a_sealed_server_does_not_prolong_an_outage_after_the_quorum_is_back():
+    sidecars = ProbingSidecars()
+    sidecars.dead, sidecars.leader = {"n1", "n2", "n3"}, ""
+    sidecars.evidence = {node: [StatusLost(sealed=True)] for node in sidecars.stories}
+    sidecars.run(20).evidence |= {"n1": [], "n2": []}
+    sidecars.dead, sidecars.leader, sidecars.results = {"n3"}, "n1", {"n1": CANT_TELL, "n2": CANT_TELL}
+    sidecars.run(25)
+    assert [blocked_seconds(sidecars), *reported(sidecars)] == pytest.approx([20, 20], abs=5)
+    assert not sidecars["n1"].health.writes.is_measuring
+
+
+def test_a_rate_limit_blocks_nothing():
+    sidecars = ProbingSidecars().all_probes(CANT_TELL).run(10)
+    assert (states(sidecars), blocked_seconds(sidecars)) == ({GOOD}, 0)
+
+
+def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_does_not_blame_it():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(20)
+    sidecars.dead, sidecars.leader = {"n1"}, ""
+    sidecars.run(21).leader = "n2"
+    assert ("leader_unresponsive", "n2") not in alerts(sidecars.run(4))
+
+
+def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(42).all_probes(WORKED).run(30).all_probes(FAILED)
+    assert sidecars.run(25).view("n2").health.failed_writes == FailedWrites("most servers", 24.5)
+    assert resolutions(sidecars, *PAGE) == {"Writes through most servers fail."}
+    assert resolutions(sidecars.all_probes(WORKED).run(3), *PAGE) == {
+        "Writes work again, after 25 s. That was the last of 2 outages. All voters work."
+    }
+    assert reported(sidecars) == pytest.approx([42, 25], abs=1)
+
+
+@pytest.mark.slow
+def test_the_page_ends_when_the_probes_have_worked_for_fifty_seconds():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(90).all_probes(WORKED)
+    assert (alerts(sidecars.run(49)), alerts(sidecars.run(3))) == ({PAGE}, set())
+
+
+def test_that_wait_delays_no_other_page():
+    sidecars = ProbingSidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(20)
+    sidecars.dead, sidecars.leader = {"n3"}, "n1"
+    assert ("quorum_lost", "") not in alerts(sidecars.run(28))
+    assert ("quorum_at_risk", "") in alerts(sidecars)
+
+
+def test_a_restarted_sidecar_counts_only_the_blocked_time_since_its_start():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(20).restart("n2").run(5)
+    assert sidecars["n2"].health.writes.blocked_seconds == pytest.approx(5, abs=1)
+
+
+def test_the_probe_in_an_old_report_does_not_count():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(2)
+    sidecars.stopped, sidecars.results = {"n2", "n3"}, {}
+    assert sidecars.run(8)["n1"].verdict().writes is True
+
+
+@pytest.mark.parametrize(("outage", "changes"), [(8, 0), (0, 4)])
+def test_leader_changes_in_an_outage_that_has_paged_do_not_count_for_a_ticket(outage, changes):
+    sidecars = ProbingSidecars().run(10)
+    sidecars.leader = "" if outage else "n1"
+    sidecars.run(outage)
+    for term, leader in enumerate(("n2", "n3", "n1", "n2"), 4):
+        sidecars.leader, sidecars.status = leader, {node: {"term": term} for node in sidecars.stories}
+        sidecars.run(1)
+    assert sidecars["n3"].health._trends.leader_changes == changes
+
+
+def test_the_periods_are_in_unix_time():
+    sidecars = ProbingSidecars()
+    story = sidecars["n1"]
+    story.sidecar = replace(story.sidecar, unix_time=1000.0)
+    assert sidecars.run(2)["n1"].health.writes.inferred[-1].end == 1000.0
