@@ -9,6 +9,7 @@ from typing import Final
 
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
+from bench.shared.simulator.script import CLIENT_TIMEOUT
 from bench.shared.simulator.spans import Span
 from bench.shared.simulator.world import World
 from bench.simulation.operators import INTERVAL, Answer, Answers
@@ -60,7 +61,7 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
 def _false_texts(world: World, history: Answers) -> Iterator[Violation]:
     def serves(at: float) -> bool:
         leader = history.committing[int(at / STEP)]
-        return bool(leader) and world.serves(leader, at)
+        return bool(leader) and world.serves(leader, at) and world.write_seconds(at) <= CLIENT_TIMEOUT
 
     for node, answers in history.answers.items():
         for span in _spans(each.at for each in answers if each.denies_writes and _lasted(serves, each.at)):
@@ -110,7 +111,7 @@ def _differences(one: Answer, other: Answer) -> Iterator[str]:
 def _no_permission(world: World, history: Answers) -> Iterator[Violation]:
     """A sidecar that always says no would break no other rule. At the end, all faults are over."""
     script = world.script
-    if script.without_reports or script.jitter or script.slow:
+    if script.without_reports or script.only_sidecar or script.jitter or script.slow:
         return
     for node, answers in history.answers.items():
         last = [each for each in answers if each.at > world.until - NOTICED]

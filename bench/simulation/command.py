@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ProcessPoolExecutor
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 import click
 from msgspec import Struct
@@ -49,6 +49,24 @@ _RESENT: Final = 3.0
 _PROBLEMS: Final = (State.OFFLINE, State.STALLED, State.ASYMMETRIC)
 
 
+class Mode(NamedTuple):
+    """Which scenario a seed stands for."""
+
+    write_faults: bool = False
+
+    def faults(self, seed: int) -> list[Fault]:
+        """Return the scenario of a seed."""
+        return scenario(seed, write_faults=self.write_faults)
+
+    @property
+    def options(self) -> list[str]:
+        """The options of the command that choose this mode."""
+        return [f"--{name.replace('_', '-')}" for name, is_on in self._asdict().items() if is_on]
+
+
+_USUAL: Final = Mode()
+
+
 class Result(Struct, frozen=True):
     """The result of one simulation. ``faults`` are the numbers of the faults that are enough to repeat it."""
 
@@ -57,6 +75,7 @@ class Result(Struct, frozen=True):
     cpu_seconds: float
     violations: list[Violation]
     faults: list[int]
+    mode: Mode = _USUAL
 
 
 def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answers]:
@@ -74,6 +93,8 @@ def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:
     script = world.script
     if script.firewalls or script.without_reports or script.nodes != NODES:
         return  # the expected states are those of five voters with reports, whose refusals are real
+    if script.only_sidecar or any(script.api_closed.values()):
+        return  # they also need a sidecar on each node that gets the node's status
     truth = Truth(world)
     # A restored state is marked as old until there is new evidence.
     states = {
@@ -85,9 +106,9 @@ def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:
         yield from _at_rest(truth, pair, of)
 
 
-def examine(seed: int, *, shrink: bool = True) -> Result:
+def examine(seed: int, mode: Mode = _USUAL, *, shrink: bool = True) -> Result:
     """Run the simulation of a seed. With ``shrink``, find the fewest faults that break the same invariant."""
-    faults, began = scenario(seed), time.process_time()
+    faults, began = mode.faults(seed), time.process_time()
     until = end_of(faults)
     violations = check(*run(seed, faults, until))
     cpu_seconds = time.process_time() - began
@@ -98,7 +119,7 @@ def examine(seed: int, *, shrink: bool = True) -> Result:
             again = check(*run(seed, [faults[each] for each in fewer], until))
             if violations[0].invariant in {each.invariant for each in again}:
                 needed = fewer
-    return Result(seed, until, cpu_seconds, violations, [number + 1 for number in needed])
+    return Result(seed, until, cpu_seconds, violations, [number + 1 for number in needed], mode)
 
 
 def _false_offline(
@@ -151,8 +172,8 @@ def _at_rest(truth: Truth, pair: tuple[str, str], states: States) -> Iterator[Vi
 
 def describe(result: Result) -> str:
     """Return the text about a simulation that broke an invariant."""
-    faults = scenario(result.seed)
-    options = " ".join(f"--fault {number}" for number in result.faults)
+    faults = result.mode.faults(result.seed)
+    options = " ".join([*result.mode.options, *(f"--fault {number}" for number in result.faults)])
     return "\n".join(
         [
             f"seed {result.seed}{', harmful' * any(each.is_harmful for each in result.violations)}:",
@@ -164,9 +185,9 @@ def describe(result: Result) -> str:
     )
 
 
-def replay(seed: int, numbers: Sequence[int]) -> None:
+def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
     """Run one simulation again, and print all states and answers of its sidecars."""
-    faults = scenario(seed)
+    faults = mode.faults(seed)
     until = end_of(faults)
     chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
     world, history = run(seed, chosen, until)
@@ -203,17 +224,26 @@ def replay(seed: int, numbers: Sequence[int]) -> None:
 @click.option("--replay", "again", type=int, help="Run only this seed, and print all states.")
 @click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
 @click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
+@click.option("--write-faults", is_flag=True, help="Slow disks, failing or single sidecars, second outages.")
 def main(
-    *, seed: int, runs: int, jobs: int, shrink: bool, again: int | None, numbers: tuple[int, ...]
+    *,
+    seed: int,
+    runs: int,
+    jobs: int,
+    shrink: bool,
+    again: int | None,
+    numbers: tuple[int, ...],
+    **flags: bool,
 ) -> None:
     """Run simulations and print what breaks an invariant."""
+    mode = Mode(**flags)
     if again is not None:
-        replay(again, numbers)
+        replay(again, numbers, mode)
         return
     broken: Counter[Invariant] = Counter()
     seconds = cpu_seconds = 0.0
     harmful = 0
-    seeds, examine_one = range(seed, seed + runs), partial(examine, shrink=shrink)
+    seeds, examine_one = range(seed, seed + runs), partial(examine, mode=mode, shrink=shrink)
     with ProcessPoolExecutor(jobs) as pool:
         for result in (pool.map if jobs > 1 else map)(examine_one, seeds):
             seconds += result.seconds

@@ -89,11 +89,12 @@ def _faults(script: Script) -> Iterator[Span]:
     of_nodes = (
         *(script.process_down, script.process_frozen, script.main_loop_hung, script.requests_fail),
         *(script.host_down, script.host_paused, script.sidecar_down, script.sidecar_frozen),
-        script.low_disk,
+        *(script.low_disk, script.api_closed, script.token_refused),
     )
     for node in script.members:
         spans = [span for faults in of_nodes for span in faults[node]]
         for links in (script.cut, script.bursts):
             spans += [span for way, times in links.items() if node in way for span in times]
         spans += [rule.span for rule in script.firewalls if node in {rule.source, rule.target}]
+        spans += [span for span, _ in script.slow_disks]
         yield from (Span(node, *span) for span in {*spans, *script.slow_links})

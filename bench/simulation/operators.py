@@ -15,13 +15,18 @@ from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
 from raft_exporter.cluster.evidence import (
+    Configuration,
     Evidence,
+    HeartbeatsAnswered,
+    LeaderChanged,
     NodeStatus,
     ProbeKind,
     ProbeResult,
     Report,
     RequestServed,
     Role,
+    RoleChanged,
+    StatusLost,
 )
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
@@ -39,6 +44,8 @@ INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
 _LOW_DISK: Final = 100 << 20
 _FREE_DISK: Final = 100 << 30
+_FROM_API: Final = (Configuration, HeartbeatsAnswered, LeaderChanged, NodeStatus, RoleChanged)
+"""The evidence that a sidecar lacks while the API of its node is closed."""
 
 
 class Answer(NamedTuple):
@@ -105,7 +112,7 @@ def ask(world: World, until: float) -> Answers:
 
     def read_all(now: float) -> None:
         sidecars, exports = running(now), answers.exports
-        for phase, node in enumerate(world.script.members):
+        for phase, node in enumerate(world.script.sidecars):
             if now % SCRAPE_INTERVAL == phase:
                 exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
         exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
@@ -138,6 +145,9 @@ class _Sidecar(Sidecar):
     ) -> None:
         self._health = HealthChecks()
         self._unserved_since: float | None = None
+        self._probe: SimulatedWriteProbe | None = None
+        self._api_closed = Spans(simulation.world.script.api_closed[node])
+        self._token_refused = Spans(simulation.world.script.token_refused[node])
         super().__init__(simulation, node, now, ends, kept)
         self._reader = Reader(self.state, self._health)
         script = self.world.script
@@ -145,8 +155,8 @@ class _Sidecar(Sidecar):
         restart_time = 0.0 if is_plain else script.restart_time
         self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=restart_time)
         first = now + self._phase * write_probe.INTERVAL
-        has_probe = script.write_probe and not is_plain
-        self._probe = SimulatedWriteProbe(self.world, self.raft, node, first) if has_probe else None
+        if script.write_probe and not is_plain:
+            self._probe = SimulatedWriteProbe(self.world, self.raft, node, first)
         self._low_disk = Spans(script.low_disk[node])
         self._now, self._planned = now, simulation.planned
         events = EventRecorder(EventLog(1), self._wall, lambda _: None)
@@ -211,6 +221,8 @@ class _Sidecar(Sidecar):
         return reporter.id if reporter.credible else f"{reporter.id} (isolated)"
 
     def _observed(self, evidence: Evidence, now: float) -> None:
+        if isinstance(evidence, _FROM_API) and now in self._api_closed:
+            return
         if isinstance(evidence, ProbeResult) and evidence.round_trip and evidence.kind is ProbeKind.RAFT:
             term, (index, _) = self.raft.state(evidence.peer, now).term, self.raft.log(evidence.peer, now)
             evidence = replace(evidence, term=term, last_log_index=index)
@@ -220,6 +232,11 @@ class _Sidecar(Sidecar):
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
+
+    def _time(self, now: float) -> float:
+        if self._probe and self._clock.was_paused(now):
+            self._probe.missed()
+        return super()._time(now)
 
     def _send_request(self, now: float, *, leads: bool) -> None:
         """Test whether the node serves clients, as the source for its API does."""
@@ -232,15 +249,30 @@ class _Sidecar(Sidecar):
     def _detect(self, observed: float, now: float) -> None:
         self._now = now
         self._start_maintenance(now)
+        self._poll_api(now)
         probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
-            free_disk = _LOW_DISK if now in self._low_disk else _FREE_DISK
-            self._health.update(
-                self.state, observed, replace(self._settings, free_disk=free_disk, write_probe=probe)
-            )
+            self._health.update(self.state, observed, replace(self._own_status(now), write_probe=probe))
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )
+
+    def _poll_api(self, now: float) -> None:
+        """Notice that the port of the node's API has closed, or is open again."""
+        if now in self._api_closed and not self.state.is_api_down:
+            self.state.inputs.up["node"] = False
+            self._observed(StatusLost(refused=True), now)
+        elif now not in self._api_closed and self.state.is_api_down:
+            del self.state.inputs.up["node"]
+
+    def _own_status(self, now: float) -> SidecarStatus:
+        """Return what the sidecar knows about its disk, its node's API and its token."""
+        status = replace(self._settings, free_disk=_LOW_DISK if now in self._low_disk else _FREE_DISK)
+        if now in self._api_closed:
+            return replace(status, node_error="connection refused", node_failure="refused")
+        if now in self._token_refused:
+            return replace(status, refused_token="The server rejects the token.")
+        return status
 
     def _start_maintenance(self, now: float) -> None:
         """Do what ``maintenance start`` does on this host, as soon as the sidecar answers."""

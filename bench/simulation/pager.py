@@ -15,7 +15,7 @@ from bench.simulation.operators import Answers
 from bench.simulation.repairs import false_repairs
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
-from lab.judges.belief import NOTICED, Effect, Heard, too_hopeful, untrue
+from lab.judges.belief import NOTICED, Effect, Heard, first_messages, too_hopeful, untrue
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -48,6 +48,7 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
         found = [
             *_wrong_beliefs(heard, setup, effects, due),
             *_untrue_messages(world, heard, setup, effects),
+            *_pages_for_slow_writes(world, heard, setup, effects),
             *false_repairs(world, heard, effects.blocked, setup.delay),
             *needless_notifications(seen, heard, setup),
         ]
@@ -89,6 +90,18 @@ def _untrue_messages(
     ]
     for message, why in untrue(heard, effects.blocked, at_risk, setup.delay):
         yield Violation(Invariant.UNTRUE_MESSAGE, f"{message.name} at {message.at:.0f} s, but {why}")
+
+
+def _pages_for_slow_writes(
+    world: World, heard: Sequence[Heard], setup: Setup, effects: Effects
+) -> Iterator[Violation]:
+    """Yield each page that has no other reason than writes that are slow, but work."""
+    slow = Spans(span for span, _ in world.script.slow_disks)
+    reasons = effects.blocked.joined(effects.at_risk)
+    for page in (each for each in first_messages(heard) if each.labels["severity"] == "critical"):
+        lately = Spans([(page.began - setup.delay - NOTICED, page.at)])
+        if slow.common(lately) and not reasons.common(lately):
+            yield Violation(Invariant.NEEDLESS, f"{page.name} at {page.at:.0f} s, but writes are only slow")
 
 
 def effects_of(world: World, committing: Sequence[str]) -> Effects:

@@ -61,13 +61,17 @@ class FaultKind(StrEnum):
     WRITE_PROBE = "the sidecars have the write probe"
     NON_VOTERS = "joined as non-voters"
     PLAIN_SIDECAR = "sidecar without the restart time and the write probe"
+    SLOW_DISKS = "slow disks"
+    API_CLOSED = "API port closed"
+    TOKEN_REFUSED = "sidecar's token rejected"
+    ONLY_SIDECAR = "the only node with a sidecar"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
 _SETTINGS: Final = {
     *(FaultKind.THREE_VOTERS, FaultKind.NON_VOTERS, FaultKind.NO_REPORTS, FaultKind.PLAIN_SIDECAR),
     *(FaultKind.WRITES, FaultKind.WRITE_PROBE, FaultKind.NO_STORE, FaultKind.RESTART_TIME),
-    FaultKind.SHARED_OVERRIDES,
+    *(FaultKind.SHARED_OVERRIDES, FaultKind.ONLY_SIDECAR),
 }
 """What holds for the whole simulation."""
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
@@ -117,6 +121,7 @@ class Fault(Struct, frozen=True):
     """A fault of some nodes from ``span[0]`` to ``span[1]`` seconds. Without nodes, it is a setting.
 
     A firewall is on the first node, and filters ``ports`` for the connections from or to the other nodes.
+    With slow disks, a write takes ``seconds``.
     """
 
     kind: FaultKind
@@ -125,13 +130,16 @@ class Fault(Struct, frozen=True):
     ports: tuple[Service, ...] = ()
     rejects: bool = False
     directions: tuple[str, ...] = ("in", "out")
+    seconds: float = 0.0
 
     def __str__(self) -> str:
         (start, end), what = self.span, str(self.kind)
         if self.kind in _ALWAYS or not self.nodes:
             return what
-        if self.kind in {FaultKind.NON_VOTERS, FaultKind.PLAIN_SIDECAR}:
+        if self.kind in {FaultKind.NON_VOTERS, FaultKind.PLAIN_SIDECAR, FaultKind.ONLY_SIDECAR}:
             return f"{' and '.join(self.nodes)}: {what}"
+        if self.seconds:
+            what += f", a write takes {self.seconds:g} s"
         if self.ports:
             action = "rejects" if self.rejects else "drops"
             what += f" of the first {action} {' and '.join(self.ports)}, {' and '.join(self.directions)}"
@@ -306,6 +314,12 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
             script.low_disk[fault.nodes[0]].append(fault.span)
         case FaultKind.REQUESTS_FAIL:
             script.requests_fail[fault.nodes[0]].append(fault.span)
+        case FaultKind.SLOW_DISKS:
+            script.slow_disks.append((fault.span, fault.seconds))
+        case FaultKind.API_CLOSED:
+            script.api_closed[fault.nodes[0]].append(fault.span)
+        case FaultKind.TOKEN_REFUSED:
+            script.token_refused[fault.nodes[0]].append(fault.span)
 
 
 def _add_setting(script: Script, fault: Fault) -> None:
@@ -321,6 +335,8 @@ def _add_setting(script: Script, fault: Fault) -> None:
         case FaultKind.WRITES | FaultKind.WRITE_PROBE:  # the entries of the probe make the logs grow too
             script.writes = True
             script.write_probe |= fault.kind is FaultKind.WRITE_PROBE
+        case FaultKind.ONLY_SIDECAR:
+            script.only_sidecar = fault.nodes[0]
         case FaultKind.NO_STORE:
             script.has_store = False
         case FaultKind.RESTART_TIME:

@@ -17,6 +17,7 @@ from bench.simulation.random_faults import (
     failure_of,
     random_faults,
 )
+from bench.simulation.write_scenarios import write_scenario
 from lab.judges.history import RESTART_TIME
 
 _LOST_WITNESS: Final = 0.12
@@ -35,8 +36,10 @@ _NOTIFIED: Final = 105.0
 _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE_VOTERS, ())
 
 
-def scenario(seed: int) -> list[Fault]:
-    """Return the faults and the settings of a simulation."""
+def scenario(seed: int, *, write_faults: bool = False) -> list[Fault]:
+    """Return the faults and the settings of a simulation. ``write_faults`` chooses the other family."""
+    if write_faults:
+        return write_scenario(seed)
     has_probe = random.Random(f"write probe {seed}").random() < _WRITE_PROBE
     faults = [*_without_probe(seed), *[Fault(FaultKind.WRITE_PROBE, ())] * has_probe]
     return [*faults, *_differences(random.Random(f"differences {seed}"), faults)]

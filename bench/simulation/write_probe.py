@@ -1,4 +1,7 @@
-"""The write probe of a simulated sidecar. It feeds the product's log of probes, as the real source does."""
+"""The write probe of a simulated sidecar. It feeds the product's log of probes, as the real source does.
+
+The timing is that of ``raft_exporter/sources/node_api/write_probe.py``.
+"""
 
 from __future__ import annotations
 
@@ -6,42 +9,92 @@ from typing import Final
 
 from bench.shared.simulator.raft import STEP, History
 from bench.shared.simulator.script import Service
+from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.health.inputs.write_probe import FAILED_AFTER, INTERVAL, WriteProbeLog
 
 _RETRY: Final = 1.0
+_QUICK_RETRIES: Final = 60
+"""So many failed probes in a row are repeated after ``_RETRY`` seconds, and later ones after the interval."""
+_LONGEST_WAIT: Final = 60.0
+"""Seconds. The wait for an answer doubles with each timeout, up to this limit."""
+
+
+def write_through(world: World, raft: History, node: str, at: float) -> WriteResult | None:
+    """Return whether a node gets a write committed, however slowly. None if the write hangs."""
+    if at in world.down[Service.RAFT][node]:
+        return WriteResult.FAILED
+    if at in world.paused[Service.RAFT][node]:
+        return None
+    leader = raft.state(node, at).leader
+    if not leader or not world.serves(leader, at):
+        return WriteResult.FAILED
+    commits = leader == raft.committing[min(int(at / STEP), len(raft.committing) - 1)]
+    return WriteResult.WORKED if commits and (leader == node or world.reaches(node, leader, at)) else None
 
 
 class SimulatedWriteProbe:
-    """Sends writes through one node. ``first`` is the time of the first one."""
+    """Sends writes through one node, one at a time. ``first`` is the time of the first one."""
 
     def __init__(self, world: World, raft: History, node: str, first: float) -> None:
         self._world, self._raft, self._node = world, raft, node
+        self._api_closed = Spans(world.script.api_closed[node])
+        self._token_refused = Spans(world.script.token_refused[node])
         self._log = WriteProbeLog()
         self._due = first
         self._sent_at: float | None = None
+        self._waited = 0.0
+        """For how long the open probe had been waiting at the previous call."""
+        self._leader = ""
+        """The leader that the node knew when the last probe was sent."""
+        self._patience, self._failures = FAILED_AFTER, 0
 
     def state(self, now: float, observed: float) -> WriteProbeState:
         """Advance to a time of the world, and return the state at the sidecar's ``observed`` time."""
-        if self._sent_at is None and now >= self._due:
-            self._sent_at = observed
+        if self._sent_at is not None:
+            self._receive(now, observed, observed - self._sent_at)
+        if self._sent_at is None and (now >= self._due or (self._failures and self._has_new_leader(now))):
+            if self._has_new_leader(now):
+                self._patience = FAILED_AFTER
+            self._sent_at, self._leader = observed, self._raft.state(self._node, now).leader
             self._log.sent(observed)
-        if self._sent_at is not None and (result := self._result(now, observed - self._sent_at)):
-            self._log.answered(result, observed)
-            self._sent_at, self._due = None, now + (INTERVAL if result is WriteResult.WORKED else _RETRY)
+            self._receive(now, observed, 0.0)
         return self._log.state(observed)
 
+    def missed(self) -> None:
+        """Record that the sidecar was paused."""
+        self._log.missed()
+
+    def _receive(self, now: float, observed: float, waited: float) -> None:
+        """Record the answer to the open probe if it has one, and plan the next probe."""
+        before, self._waited = self._waited, waited
+        if (result := self._result(now, waited)) is None:
+            return
+        # The calls are up to 0.5 s apart. Without this correction, a write of 1.6 s would seem to take 2 s.
+        seconds = self._world.write_seconds(now)
+        took = seconds if result is WriteResult.WORKED and before < seconds else waited
+        self._log.answered(result, observed - waited + took)
+        self._sent_at = None
+        self._failures = self._failures + 1 if result is WriteResult.FAILED else 0
+        if result is WriteResult.WORKED:
+            self._patience = FAILED_AFTER
+        elif waited >= self._patience:
+            self._patience = min(2 * self._patience, _LONGEST_WAIT)
+        # The pause counts from the start of the probe. So after a late answer, the next one is due at once.
+        self._due = now - waited + (_RETRY if 0 < self._failures <= _QUICK_RETRIES else INTERVAL)
+
     def _result(self, now: float, waited: float) -> WriteResult | None:
-        """Return the answer of the node. None while the write waits for a leader that does not commit it."""
-        world, node = self._world, self._node
-        if now in world.down[Service.RAFT][node]:
+        """Return the result of the open probe. None while the sidecar still waits for it."""
+        if now in self._api_closed:
             return WriteResult.FAILED
-        if now not in world.paused[Service.RAFT][node]:
-            leader = self._raft.state(node, now).leader
-            if not leader or not world.serves(leader, now):
-                return WriteResult.FAILED
-            commits = leader == self._raft.committing[min(int(now / STEP), len(self._raft.committing) - 1)]
-            if commits and (leader == node or world.reaches(node, leader, now)):
-                return WriteResult.WORKED
-        return WriteResult.FAILED if waited >= FAILED_AFTER else None
+        if now in self._token_refused and self._world.works(self._node, now):
+            return WriteResult.CANT_TELL
+        result = write_through(self._world, self._raft, self._node, now)
+        if result is WriteResult.FAILED or (result and waited >= self._world.write_seconds(now)):
+            return result
+        gives_up = waited >= self._patience or (waited >= FAILED_AFTER and self._has_new_leader(now))
+        return WriteResult.FAILED if gives_up else None
+
+    def _has_new_leader(self, now: float) -> bool:
+        return self._raft.state(self._node, now).leader not in {"", self._leader}

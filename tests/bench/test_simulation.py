@@ -1,5 +1,7 @@
 """The random faults, the truth and the invariants of bench.simulation."""
 
+from itertools import product
+
 import pytest
 
 from bench.shared.simulator.invariants import Invariant, changes, common_to, false_offline, repeated, state_at
@@ -98,8 +100,8 @@ def test_a_seed_determines_the_faults_and_all_reports():
 
 def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     kinds = set()
-    for seed in range(200):
-        faults = scenario(seed)
+    for seed, write_faults in product(range(200), (False, True)):
+        faults = scenario(seed, write_faults=write_faults)
         kinds |= {each.kind for each in faults}
         assert all(each.span[1] < end_of(faults) - 10 for each in faults)
         assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).members) for each in faults)

@@ -22,6 +22,8 @@ T: Final = min(H, 1.0)
 NEVER: Final = math.inf
 BOOT: Final = 1.0
 """Seconds from power-on until the node and the sidecar run."""
+CLIENT_TIMEOUT: Final = 5.0
+"""Seconds after which a write has failed for its client, even if it is committed later."""
 
 
 class Kind(IntEnum):
@@ -75,6 +77,12 @@ class Script:
     requests_fail: dict[str, list[Span]] = field(default_factory=_by_node)
     """By node: when it serves no client although its Raft works, as with a full audit log."""
     low_disk: dict[str, list[Span]] = field(default_factory=_by_node)
+    slow_disks: list[tuple[Span, float]] = field(default_factory=list)
+    """When all disks are slow, and the seconds that a write then takes. Heartbeats need no disk."""
+    api_closed: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when the port of its API refuses its sidecar. Raft and the other servers' clients work."""
+    token_refused: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when it rejects its sidecar's token. As on Vault, the sidecar still gets the node's status."""
     host_down: dict[str, list[Span]] = field(default_factory=_by_node)
     host_paused: dict[str, list[Span]] = field(default_factory=_by_node)
     sidecar_down: dict[str, list[Span]] = field(default_factory=_by_node)
@@ -114,11 +122,23 @@ class Script:
     """``cluster.restart_time`` of the sidecars."""
     plain_sidecars: set[str] = field(default_factory=set)
     """The nodes whose sidecars have neither the restart time nor the write probe, as after an upgrade."""
+    only_sidecar: str = ""
+    """If only one node has a sidecar, that node."""
 
     @property
     def members(self) -> tuple[str, ...]:
         """The voters and the non-voters."""
         return self.nodes + self.non_voters
+
+    @property
+    def sidecars(self) -> tuple[str, ...]:
+        """The members that have a sidecar."""
+        return (self.only_sidecar,) if self.only_sidecar else self.members
+
+    @property
+    def has_probes(self) -> bool:
+        """Whether any sidecar has the write probe."""
+        return self.write_probe and not self.plain_sidecars.issuperset(self.sidecars)
 
     @property
     def shortest_restart_time(self) -> float:

@@ -11,7 +11,16 @@ import math
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from bench.shared.simulator.script import MAJORITY, NEVER, NODES, Firewall, Kind, Script, Service
+from bench.shared.simulator.script import (
+    CLIENT_TIMEOUT,
+    MAJORITY,
+    NEVER,
+    NODES,
+    Firewall,
+    Kind,
+    Script,
+    Service,
+)
 from bench.shared.simulator.spans import Span, Spans
 
 _DELAY: Final = 0.0004
@@ -87,6 +96,8 @@ class World:
             Service.RAFT: {n: Spans(script.process_down[n]).joined(self.host_down[n]) for n in NODES},
             Service.SIDECAR: {n: Spans(script.sidecar_down[n]).joined(self.host_down[n]) for n in NODES},
         }
+        for node in set(script.members) - set(script.sidecars):
+            self.down[Service.SIDECAR][node] = Spans([(0.0, NEVER)])
         self.down[Service.MAIN_LOOP] = self.down[Service.RAFT]
         frozen = {n: Spans(script.process_frozen[n]).joined(self.host_paused[n]) for n in NODES}
         self.paused = {
@@ -167,14 +178,24 @@ class World:
         """Return whether a node would serve its own clients as the leader."""
         return not any(start <= at < end for start, end in self.script.requests_fail[node])
 
+    def write_seconds(self, at: float) -> float:
+        """Return the seconds that the disks need for a write."""
+        slow = (seconds for (start, end), seconds in self.script.slow_disks if start <= at < end)
+        return max(slow, default=0.0)
+
     def followers(self, leader: str, at: float) -> list[str]:
         """Return the working voters that a leader reaches."""
         others = (node for node in self.script.nodes if node != leader)
         return [node for node in others if self.works(node, at) and self.reaches(leader, node, at)]
 
     def takes_writes(self, leader: str, at: float) -> bool:
-        """Return whether there is a leader that serves requests, and any follower can forward to it."""
-        if not leader or not self.serves(leader, at):
+        """Return whether there is a leader that serves requests, and any follower can forward to it.
+
+        A write that outlasts the client's timeout has failed. Only the write probe shows slow disks, so they
+        count only if a sidecar has it: the judges demand nothing that no sidecar can know.
+        """
+        is_too_slow = self.write_seconds(at) > CLIENT_TIMEOUT and self.script.has_probes
+        if not leader or not self.serves(leader, at) or is_too_slow:
             return False
         return any(self.reaches(node, leader, at) for node in self.followers(leader, at))
 
