@@ -3,17 +3,21 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import Final, NamedTuple, cast
 
 from msgspec import to_builtins
 from msgspec.structs import replace
 
+from bench.shared.simulator.raft import History
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
+from bench.simulation.report_periods import ReportPeriods
 from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
+from lab.judges.durations import Age
 from raft_exporter.cluster.evidence import (
     Configuration,
     Evidence,
@@ -31,17 +35,22 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.inputs import write_probe
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService
-from raft_exporter.views.cluster_view import ReporterView, cluster_view
+from raft_exporter.views.cluster_view import HealthView, ReporterView, cluster_view
+from raft_exporter.views.exposition import Exposition
+from raft_exporter.views.metrics import WRITES_BLOCKED
 from raft_exporter.views.recovery import advice, plan_of
 
 INTERVAL: Final = 0.5
 """Seconds between two questions, as in ``safe-to-restart --wait``."""
+OWN_WRITES: Final = "failed writes through its own server"
 _LOW_DISK: Final = 100 << 20
 _FREE_DISK: Final = 100 << 30
 _FROM_API: Final = (Configuration, HeartbeatsAnswered, LeaderChanged, NodeStatus, RoleChanged)
@@ -82,11 +91,18 @@ class Answer(NamedTuple):
 class Answers(StateHistory):
     """The states that the sidecars reported, their answers, and what the cluster really did."""
 
-    def __init__(self, committing: list[str]) -> None:
+    def __init__(self, raft: History) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
         self.exports = Exports()
-        self.committing = committing
+        self.raft, self.committing = raft, raft.committing
+        self.ages: list[tuple[str, str, Age]] = []
+        """Each age of an outage in an answer: the sidecar, what it states the age of, and the age."""
+        self.blocked_seconds: dict[str, list[tuple[float, float]]] = defaultdict(list)
+        """By sidecar: the time of each scrape that has the counter of blocked seconds, and its value."""
+        self.periods = ReportPeriods()
+        self.ended = 0.0
+        """When the simulation ended."""
 
 
 def ask(world: World, until: float) -> Answers:
@@ -95,7 +111,7 @@ def ask(world: World, until: float) -> Answers:
     The operators ask ``until`` a time. Prometheus goes on until no sidecar exports a problem.
     """
     simulation = _Simulation(world)
-    simulation.history = answers = Answers(simulation.raft.committing)
+    answers = simulation.answers
 
     def running(now: float) -> dict[str, _Sidecar]:
         return {
@@ -115,6 +131,7 @@ def ask(world: World, until: float) -> Answers:
         for phase, node in enumerate(world.script.sidecars):
             if now % SCRAPE_INTERVAL == phase:
                 exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
+        answers.ended = now
         exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
         if now >= until and exports.is_quiet:
             simulation.stop()
@@ -129,9 +146,19 @@ def ask(world: World, until: float) -> Answers:
     return answers
 
 
+def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
+    """Yield each age of an outage in a view. Interruptions that keep recurring are not one outage."""
+    if failed := health.failed_writes:
+        yield "failed writes" if failed.through == "most servers" else OWN_WRITES, failed.since_seconds
+    for problem in health.checks:
+        if BY_NAME[problem.check].affects_writes and problem.effect != RECURRING.effect:
+            yield problem.check, problem.since_seconds
+
+
 class _Simulation(Simulation):
     def __init__(self, world: World) -> None:
         super().__init__(world)
+        self.history = self.answers = Answers(self.raft)
         self.planned = dict(world.script.maintenances)
         """The maintenances that have not started yet."""
 
@@ -150,6 +177,17 @@ class _Sidecar(Sidecar):
         self._token_refused = Spans(simulation.world.script.token_refused[node])
         super().__init__(simulation, node, now, ends, kept)
         self._reader = Reader(self.state, self._health)
+        self._answers = simulation.answers
+        self._exposition = Exposition(
+            self.state,
+            now=lambda: self._clock.read(self._scraped_at),
+            perf=float,
+            wall=float,
+            lag=float,
+            store_errors=int,
+            health=self._health,
+        )
+        self._scraped_at = now
         script = self.world.script
         is_plain = node in script.plain_sidecars
         restart_time = 0.0 if is_plain else script.restart_time
@@ -166,7 +204,13 @@ class _Sidecar(Sidecar):
 
     def scrape(self, now: float) -> Scrape:
         """Read what Prometheus reads."""
-        return self._reader.scrape(self._time(now))
+        scrape, self._scraped_at = self._reader.scrape(self._time(now)), now
+        if self.world.script.has_probes:
+            samples = next(
+                samples for metric, samples in self._exposition.collect() if metric is WRITES_BLOCKED
+            )
+            self._answers.blocked_seconds[self.node] += ((now, cast("float", value)) for _, value in samples)
+        return scrape
 
     def direct(self, now: float) -> list[Post]:
         """Return what it sends to Alertmanager."""
@@ -192,7 +236,11 @@ class _Sidecar(Sidecar):
         health, plan = view.health, plan_of(view)
         # Without the members, the command prints an error instead of the steps.
         recovery_steps = advice(plan, view.node)[1] if view.quorum.voters else []
-        recent = (each for each in view.reporters if each.age_seconds < state.thresholds.gone_after)
+        recent = [each for each in view.reporters if each.age_seconds < state.thresholds.gone_after]
+        for what, seconds in _ages(health):
+            others = [] if what == OWN_WRITES else [each.id for each in recent]
+            watched_since = min(self._awake_since(node, now) for node in (self.node, *others))
+            self._answers.ages.append((self.node, what, Age(now, seconds, watched_since)))
         texts = to_builtins({"health": health, "quorum": view.quorum}) if health.checks else None
         return Answer(
             at=now,
@@ -213,6 +261,10 @@ class _Sidecar(Sidecar):
             contradictions=tuple(claims.contradictions(texts)) if texts else (),
             denies_writes=bool(texts) and claims.denies_writes(texts),
         )
+
+    def _awake_since(self, node: str, now: float) -> float:
+        """Return when the sidecar of a node last started, or continued after a pause."""
+        return max((end for _, end in self.world.not_running(node) if end <= now), default=0.0)
 
     def _name(self, reporter: ReporterView) -> str:
         """A report that is late or isolated has no vote, but its problems count. Each late one differs."""
@@ -253,6 +305,7 @@ class _Sidecar(Sidecar):
         probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
             self._health.update(self.state, observed, replace(self._own_status(now), write_probe=probe))
+            self._answers.periods.record(self.node, self._health, observed, now)
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )

@@ -16,6 +16,7 @@ from bench.simulation.repairs import false_repairs
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import NOTICED, Effect, Heard, first_messages, too_hopeful, untrue
+from lab.judges.durations import wrong_lengths
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -49,6 +50,10 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
             *_wrong_beliefs(heard, setup, effects, due),
             *_untrue_messages(world, heard, setup, effects),
             *_pages_for_slow_writes(world, heard, setup, effects),
+            *(
+                Violation(Invariant.WRONG_LENGTH, f"at {message.at:.0f} s: {message} But {why}")
+                for message, why in wrong_lengths(heard, list(effects.blocked), setup.delay)
+            ),
             *false_repairs(world, heard, effects.blocked, setup.delay),
             *needless_notifications(seen, heard, setup),
         ]

@@ -132,8 +132,13 @@ def untrue(
 
 def outlasts(fault: Times, resolved: Heard, delay: float) -> bool:
     """Return whether a fault lasted from before a sidecar wrote a resolved message until its arrival."""
-    since = min(resolved.at - _ENDING, resolved.ended - _KEPT_FIRING) - delay - NOTICED
+    since = written_after(resolved, delay)
     return any(began < since and resolved.at < ended for began, ended in fault)
+
+
+def written_after(resolved: Heard, delay: float) -> float:
+    """Return the earliest time that the text of a resolved message can be about."""
+    return min(resolved.at - _ENDING, resolved.ended - _KEPT_FIRING) - delay - NOTICED
 
 
 def _beliefs(heard: Sequence[Heard]) -> Iterator[tuple[float, Effect]]:

@@ -39,6 +39,10 @@ class Invariant(StrEnum):
     FALSE_REPAIR = "a message claims a repair while the fault lasts"
     TICKET_ENDS = "a reboot closes a ticket whose fault lasts"
     ENDLESS = "a notification does not end"
+    WRONG_START = "a view states a wrong start of an outage"
+    WRONG_LENGTH = "a resolved message states a wrong length of an outage"
+    WRONG_COUNTER = "the counter of blocked seconds is wrong"
+    WRONG_PERIOD = "the report has a wrong period of blocked writes"
 
 
 class Violation(NamedTuple):
