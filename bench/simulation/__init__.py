@@ -8,6 +8,11 @@ witness. Most have a restart time of 45 s. The sidecars run the product's code u
 ended. ``lab.delivery`` models the way to the receiver: scrapes every 5, 15 and 60 s, a ``group_wait`` of 1
 and 30 s, with and without direct alerts.
 
+With ``--write-faults``, a seed stands for another scenario: disks on which a write takes 1.6, 3 or 10 s,
+sidecars whose API port is closed or whose token is rejected, or a different outage shortly after a repair. A
+quarter of these clusters have a single sidecar. A write that takes more than 5 s has failed. Without the
+write probe, no sidecar can see slow disks, so no page is due for them.
+
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
 
@@ -22,9 +27,16 @@ notice a change. The rules:
   no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
 * What the pager last heard is true. Once a page is due, the person believes nothing better. A first page
   claims nothing worse than what was true just before it, and no firing message says that it has ended.
+* Writes that are slow, but work, do not page.
+* Each start and duration of an outage is true within 10 s or a tenth: in the views, the resolved messages,
+  the counter of blocked seconds, and the periods of ``report``. Writes of 2 to 5 s may count as blocked in
+  the last two. Outages that are less than 10 s apart may be stated as one.
 * While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.
 * When all faults are over, each restart is called safe.
 * With five voters, reports and no firewall, each member has its expected state.
+
+With ``--twice``, each incident is played twice, with more than 15 minutes of calm between. The only rule is
+then that both plays have the same notifications and figures.
 """

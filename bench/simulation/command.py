@@ -34,6 +34,7 @@ from bench.simulation.pager import wrong_notifications
 from bench.simulation.random_faults import Fault, end_of, script_of
 from bench.simulation.scenarios import scenario
 from bench.simulation.truth import Truth
+from bench.simulation.twice import play_twice, seconds_of_plays
 from lab.delivery.setups import deliver
 from lab.raftnodes.fault_kinds import SIDECAR_FAULTS
 from raft_exporter.cluster.states import Reason, State
@@ -51,13 +52,18 @@ _PROBLEMS: Final = (State.OFFLINE, State.STALLED, State.ASYMMETRIC)
 
 
 class Mode(NamedTuple):
-    """Which scenario a seed stands for."""
+    """Which scenario a seed stands for, and whether it is played once or twice."""
 
     write_faults: bool = False
+    twice: bool = False
 
     def faults(self, seed: int) -> list[Fault]:
         """Return the scenario of a seed."""
         return scenario(seed, write_faults=self.write_faults)
+
+    def violations(self, seed: int, faults: Sequence[Fault], until: float) -> list[Violation]:
+        """Simulate these faults, and return all broken invariants."""
+        return list(play_twice(seed, faults, until)) if self.twice else check(*run(seed, faults, until))
 
     @property
     def options(self) -> list[str]:
@@ -111,16 +117,17 @@ def examine(seed: int, mode: Mode = _USUAL, *, shrink: bool = True) -> Result:
     """Run the simulation of a seed. With ``shrink``, find the fewest faults that break the same invariant."""
     faults, began = mode.faults(seed), time.process_time()
     until = end_of(faults)
-    violations = check(*run(seed, faults, until))
+    violations = mode.violations(seed, faults, until)
     cpu_seconds = time.process_time() - began
     needed = list(range(len(faults)))
     if violations and shrink:
         for number in range(len(faults)):
             fewer = [each for each in needed if each != number]
-            again = check(*run(seed, [faults[each] for each in fewer], until))
+            again = mode.violations(seed, [faults[each] for each in fewer], until)
             if violations[0].invariant in {each.invariant for each in again}:
                 needed = fewer
-    return Result(seed, until, cpu_seconds, violations, [number + 1 for number in needed], mode)
+    seconds = seconds_of_plays(until) if mode.twice else until
+    return Result(seed, seconds, cpu_seconds, violations, [number + 1 for number in needed], mode)
 
 
 def _false_offline(
@@ -187,13 +194,16 @@ def describe(result: Result) -> str:
 
 
 def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
-    """Run one simulation again, and print all states and answers of its sidecars."""
+    """Run one simulation again, and print all states and answers, or what differs between two plays."""
     faults = mode.faults(seed)
     until = end_of(faults)
     chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
-    world, history = run(seed, chosen, until)
     for fault in chosen:
         print(fault)
+    if mode.twice:
+        print(*(each.text for each in play_twice(seed, chosen, until)), sep="\n")
+        return
+    world, history = run(seed, chosen, until)
     lines = [
         (at, f"{at:6.2f} s  {observer} reports {target} as {state} ({reason})")
         for (observer, target), states in history.states.items()
@@ -226,6 +236,7 @@ def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
 @click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
 @click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
 @click.option("--write-faults", is_flag=True, help="Slow disks, failing or single sidecars, second outages.")
+@click.option("--twice", is_flag=True, help="Play each incident twice, and only compare the two plays.")
 def main(
     *,
     seed: int,

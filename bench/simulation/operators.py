@@ -105,12 +105,13 @@ class Answers(StateHistory):
         """When the simulation ended."""
 
 
-def ask(world: World, until: float) -> Answers:
+def ask(world: World, until: float, *, raft: History | None = None, only: Spans | None = None) -> Answers:
     """Run the Raft cluster and the sidecars in a world, and return their answers.
 
-    The operators ask ``until`` a time. Prometheus goes on until no sidecar exports a problem.
+    The operators ask ``until`` a time, and ``only`` at some times if those are given. Prometheus goes on
+    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world.
     """
-    simulation = _Simulation(world)
+    simulation = _Simulation(world, raft)
     answers = simulation.answers
 
     def running(now: float) -> dict[str, _Sidecar]:
@@ -121,7 +122,7 @@ def ask(world: World, until: float) -> Answers:
         }
 
     def ask_all(now: float) -> None:
-        for node, sidecar in running(now).items():
+        for node, sidecar in running(now).items() if only is None or now in only else ():
             answers.answers[node].append(sidecar.answer(now))
         if now + INTERVAL < until:
             simulation.at(now + INTERVAL, ask_all)
@@ -156,8 +157,8 @@ def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
 
 
 class _Simulation(Simulation):
-    def __init__(self, world: World) -> None:
-        super().__init__(world)
+    def __init__(self, world: World, raft: History | None) -> None:
+        super().__init__(world, raft)
         self.history = self.answers = Answers(self.raft)
         self.planned = dict(world.script.maintenances)
         """The maintenances that have not started yet."""

@@ -43,6 +43,7 @@ class Invariant(StrEnum):
     WRONG_LENGTH = "a resolved message states a wrong length of an outage"
     WRONG_COUNTER = "the counter of blocked seconds is wrong"
     WRONG_PERIOD = "the report has a wrong period of blocked writes"
+    REMEMBERED = "the second play of an incident has other notifications or figures"
 
 
 class Violation(NamedTuple):

@@ -68,6 +68,33 @@ class History:
         known = self.contacts[node]
         return known[max(bisect_right(known, at) - 1, 0)]
 
+    def repeated(self, period: float) -> History:
+        """Return a history in which the first ``period`` seconds happen twice. Terms and indexes go on.
+
+        The cluster must be healthy at the end of the period. Then n1 takes over, as at the start.
+        """
+        steps = round(period / STEP)
+        terms = max(states[-1].term for states in self.states.values()) - 1
+        entries = max(last for last, _ in self.logs[steps - 1].values())
+
+        def twice(times: list[float]) -> list[float]:
+            return [*times, *(at + period for at in times)]
+
+        def later(state: RaftState) -> RaftState:
+            return state._replace(at=state.at + period, term=state.term + terms)
+
+        logs = [
+            {node: (last + entries, committed + entries) for node, (last, committed) in each.items()}
+            for each in self.logs
+        ]
+        return History(
+            states={node: [*states, *map(later, states)] for node, states in self.states.items()},
+            contacts={node: twice(times) for node, times in self.contacts.items()},
+            answered={way: twice(times) for way, times in self.answered.items()},
+            logs=self.logs[:steps] + logs,
+            committing=self.committing[:steps] + self.committing,
+        )
+
 
 class Cluster:
     """The Raft cluster of one simulation."""

@@ -13,7 +13,7 @@ from functools import partial
 from typing import Final, NamedTuple
 
 from bench.shared.simulator.connections import FETCHING, Call, SimulatedFetcher, SimulatedProber, Task
-from bench.shared.simulator.raft import Cluster, RaftState
+from bench.shared.simulator.raft import Cluster, History, RaftState
 from bench.shared.simulator.script import NEVER, NODES, PAIRS, H, Kind, Service, T
 from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import (
@@ -70,11 +70,11 @@ def simulate(world: World) -> StateHistory:
 
 
 class Simulation:
-    """All sidecars of a simulation."""
+    """All sidecars of a simulation. ``raft`` replaces what Raft would do in this world."""
 
-    def __init__(self, world: World) -> None:
+    def __init__(self, world: World, raft: History | None = None) -> None:
         self.world = world
-        self.raft = Cluster(world).play(world.until)
+        self.raft = raft or Cluster(world).play(world.until)
         self.history = StateHistory()
         self.sidecars: dict[str, Sidecar] = {}
         self._heap: list[tuple[float, bool, int, Sidecar | None, Call]] = []
