@@ -13,6 +13,7 @@ from bench.shared.simulator.raft import STEP, History
 from bench.shared.simulator.script import CLIENT_TIMEOUT
 from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
+from bench.simulation.advice import NOTICED
 from bench.simulation.operators import OWN_WRITES, Answers
 from bench.simulation.pager import effects_of
 from bench.simulation.write_probe import write_through
@@ -23,12 +24,12 @@ from raft_exporter.health.inputs.write_probe import SLOW_AFTER
 
 def wrong_figures(world: World, history: Answers) -> Iterator[Violation]:
     """Yield each wrong figure in the views, the counter of blocked seconds, and the report."""
-    script, outages = world.script, effects_of(world, history.committing).blocked
+    script, outages = world.script, effects_of(world, history.committing).outages
     through = {node: _failing_through(world, history.raft, node) for node in script.members}
     # Writes also count as blocked while they fail through most voters, although one voter still takes them.
     through_most = outages.joined(common_to([through[node] for node in script.nodes], script.majority))
     allowed = through_most.joined(Spans(span for span, seconds in script.slow_disks if seconds >= SLOW_AFTER))
-    yield from _wrong_ages(history, [outages, through_most], through)
+    yield from _wrong_ages(world, history, [outages, through_most], through)
     whole = 0.0, len(history.committing) * STEP
     if (counted := counted_seconds(world, history, (0.0, history.ended))) is not None:
         # A single sidecar can't tell an outage from the failure of its own server.
@@ -57,11 +58,20 @@ def counted_seconds(world: World, history: Answers, span: Span) -> float | None:
     return median(increases) if increases else None
 
 
-def _wrong_ages(history: Answers, truths: Sequence[Spans], through: dict[str, Spans]) -> Iterator[Violation]:
-    """Yield the first wrong age of each kind. Other judges find an outage that is stated without any."""
+def _wrong_ages(
+    world: World, history: Answers, truths: Sequence[Spans], through: dict[str, Spans]
+) -> Iterator[Violation]:
+    """Yield the first wrong age of each kind. Other judges find an outage that is stated without any.
+
+    A sidecar that has just started or continued first needs the reports of the others.
+    """
+    waking = {
+        node: Spans((end, end + NOTICED) for _, end in world.not_running(node))
+        for node in world.script.sidecars
+    }
     named = set()
     for node, what, age in history.ages:
-        if what in named:
+        if what in named or age.at in waking[node]:
             continue
         possible = [*truths, through[node]] if what == OWN_WRITES else truths
         true = [each for outages in possible for each in true_ages(age, list(outages))]

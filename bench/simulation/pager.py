@@ -35,6 +35,11 @@ class Effects(NamedTuple):
     strained: Spans
     """When the present leader reached only a bare majority. That allows a page, but does not demand one."""
 
+    @property
+    def outages(self) -> Spans:
+        """When writes failed, without the first moment of the simulation, in which n1 becomes the leader."""
+        return self.blocked.without(Spans([(0.0, STEP)]))
+
 
 def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
     """Yield what is wrong in any set-up. Each kind of violation is named for the first one that has it."""
@@ -52,7 +57,7 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
             *_pages_for_slow_writes(world, heard, setup, effects),
             *(
                 Violation(Invariant.WRONG_LENGTH, f"at {message.at:.0f} s: {message} But {why}")
-                for message, why in wrong_lengths(heard, list(effects.blocked), setup.delay)
+                for message, why in wrong_lengths(heard, list(effects.outages), setup.delay)
             ),
             *false_repairs(world, heard, effects.blocked, setup.delay),
             *needless_notifications(seen, heard, setup),
