@@ -16,6 +16,7 @@ from bench.shared.simulator.world import World
 from bench.simulation.advice import NOTICED
 from bench.simulation.operators import OWN_WRITES, Answers
 from bench.simulation.pager import effects_of
+from bench.simulation.report_periods import report_periods
 from bench.simulation.write_probe import write_through
 from lab.judges.durations import in_words, is_close, true_ages, wrong_periods
 from raft_exporter.cluster.evidence import WriteResult
@@ -40,7 +41,7 @@ def wrong_figures(world: World, history: Answers) -> Iterator[Violation]:
             yield Violation(Invariant.WRONG_COUNTER, text)
     if script.only_sidecar:
         allowed = allowed.joined(through[script.only_sidecar])
-    blocked, unknown = history.periods.between(0.0, history.ended)
+    blocked, unknown = report_periods(history.health, (0.0, history.ended))
     for text in wrong_periods(blocked, unknown, list(outages), list(allowed)):
         yield Violation(Invariant.WRONG_PERIOD, text)
 

@@ -13,7 +13,6 @@ from bench.shared.simulator.raft import History
 from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
-from bench.simulation.report_periods import ReportPeriods
 from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
@@ -100,7 +99,8 @@ class Answers(StateHistory):
         """Each age of an outage in an answer: the sidecar, what it states the age of, and the age."""
         self.blocked_seconds: dict[str, list[tuple[float, float]]] = defaultdict(list)
         """By sidecar: the time of each scrape that has the counter of blocked seconds, and its value."""
-        self.periods = ReportPeriods()
+        self.health: list[HealthChecks] = []
+        """The health checks of each process of each sidecar."""
         self.ended = 0.0
         """When the simulation ended."""
 
@@ -179,6 +179,7 @@ class _Sidecar(Sidecar):
         super().__init__(simulation, node, now, ends, kept)
         self._reader = Reader(self.state, self._health)
         self._answers = simulation.answers
+        self._answers.health.append(self._health)
         self._exposition = Exposition(
             self.state,
             now=lambda: self._clock.read(self._scraped_at),
@@ -306,7 +307,6 @@ class _Sidecar(Sidecar):
         probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
             self._health.update(self.state, observed, replace(self._own_status(now), write_probe=probe))
-            self._answers.periods.record(self.node, self._health, observed, now)
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )
@@ -321,7 +321,8 @@ class _Sidecar(Sidecar):
 
     def _own_status(self, now: float) -> SidecarStatus:
         """Return what the sidecar knows about its disk, its node's API and its token."""
-        status = replace(self._settings, free_disk=_LOW_DISK if now in self._low_disk else _FREE_DISK)
+        free_disk = _LOW_DISK if now in self._low_disk else _FREE_DISK
+        status = replace(self._settings, free_disk=free_disk, unix_time=now)
         if now in self._api_closed:
             return replace(status, node_error="connection refused", node_failure="refused")
         if now in self._token_refused:

@@ -2,30 +2,18 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections.abc import Sequence
 
 from bench.shared.simulator.spans import Span
+from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.verdict.write_history import WriteHistory, impact
 
 
-class ReportPeriods:
-    """The records of writes of all sidecars. Their wall clock is the time of the world."""
+def report_periods(sidecars: Sequence[HealthChecks], span: Span) -> tuple[list[Span], list[Span]]:
+    """Return when writes were blocked in a span of time, and when that is unknown.
 
-    def __init__(self) -> None:
-        self._histories: dict[str, WriteHistory] = defaultdict(WriteHistory)
-
-    def record(self, node: str, health: HealthChecks, observed: float, now: float) -> None:
-        """Do what ``Sidecar._check_health`` does after each update. A record outlasts each restart."""
-        history = self._histories[node]
-        history.add(health.writes, now)
-        for measurement in health.measured:
-            history.add_measured(measurement, now - observed)
-        if health.probed is not None:
-            history.add_probed(health.probed, now - observed)
-
-    def between(self, since: float, until: float) -> tuple[list[Span], list[Span]]:
-        """Return when writes were blocked, and when that is unknown, for a bundle of all sidecars."""
-        periods = [period for each in self._histories.values() for period in each.periods]
-        measured = [period for each in self._histories.values() for period in each.measured]
-        return impact(periods, since, until, measured)
+    ``sidecars`` has each process of each sidecar, as if all had a store. Their Unix time is the world's time.
+    """
+    inferred = [period for health in sidecars for period in health.writes.inferred]
+    measured = [period for health in sidecars for period in health.writes.measured]
+    return impact(inferred, *span, measured)

@@ -19,6 +19,7 @@ from bench.shared.simulator.world import World
 from bench.simulation.figures import counted_seconds
 from bench.simulation.operators import Answers, ask
 from bench.simulation.random_faults import Fault, FaultKind, script_of
+from bench.simulation.report_periods import report_periods
 from lab.delivery.setups import deliver
 from lab.judges.counting import MEMORY
 from lab.judges.repetition import Play, differences
@@ -69,7 +70,7 @@ def _later(faults: Sequence[Fault], starts: Sequence[float]) -> list[Fault]:
 
 def _play(world: World, history: Answers, span: Span) -> Play:
     """Return the notifications and figures of the play in a span of time."""
-    blocked, _ = history.periods.between(*span)
+    blocked, _ = report_periods(history.health, span)
     figures = {"blocked in the report": Spans(blocked).total()}
     if (counted := counted_seconds(world, history, span)) is not None:
         figures["counter of blocked seconds"] = counted

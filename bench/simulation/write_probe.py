@@ -74,12 +74,13 @@ class SimulatedWriteProbe:
         # The calls are up to 0.5 s apart. Without this correction, a write of 1.6 s would seem to take 2 s.
         seconds = self._world.write_seconds(now)
         took = seconds if result is WriteResult.WORKED and before < seconds else waited
-        self._log.answered(result, observed - waited + took)
+        is_received = now not in self._api_closed and now not in self._world.down[Service.RAFT][self._node]
+        self._log.answered(result, observed - waited + took, is_received=is_received)
         self._sent_at = None
         self._failures = self._failures + 1 if result is WriteResult.FAILED else 0
-        if result is WriteResult.WORKED:
+        if result is WriteResult.WORKED and took <= FAILED_AFTER:
             self._patience = FAILED_AFTER
-        elif waited >= self._patience:
+        elif result is not WriteResult.WORKED and waited >= self._patience:
             self._patience = min(2 * self._patience, _LONGEST_WAIT)
         # The pause counts from the start of the probe. So after a late answer, the next one is due at once.
         self._due = now - waited + (_RETRY if 0 < self._failures <= _QUICK_RETRIES else INTERVAL)

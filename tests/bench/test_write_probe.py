@@ -17,7 +17,7 @@ WORKED, FAILED, CANT_TELL = WriteResult.WORKED, WriteResult.FAILED, WriteResult.
     ("fault", "answers"),
     [
         (slow_disks(1.6, (0, 99)), [(2.6, WORKED), (7.6, WORKED), (12.6, WORKED)]),
-        (slow_disks(10, (0, 99)), [(6, FAILED), (16, WORKED), (21, FAILED)]),
+        (slow_disks(10, (0, 99)), [(6, FAILED), (16, WORKED), (26, WORKED)]),
         (Fault(FaultKind.FREEZE, ("n2",), (0.5, 99)), [(6, FAILED), (16, FAILED), (36, FAILED)]),
         (Fault(FaultKind.API_CLOSED, ("n2",), (0, 2.5)), [(1, FAILED), (2, FAILED), (3, WORKED)]),
         (Fault(FaultKind.TOKEN_REFUSED, ("n2",), (0, 8)), [(1, CANT_TELL), (6, CANT_TELL), (11, WORKED)]),
