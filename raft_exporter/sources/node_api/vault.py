@@ -195,6 +195,7 @@ class VaultAdapter(Adapter):
         permission="delete on the paths cubbyhole/raft-exporter and cubbyhole/raft-exporter/+",
         requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
         has_own_keys=True,
+        exempt_path="cubbyhole/raft-exporter",
     )
     delivers = Adapter.delivers | {
         needs.MAIN_LOOPS: Condition.TOKEN,
