@@ -97,7 +97,7 @@ def _plan_own_keys(plan: SidecarPlan, options: SetupOptions) -> None:
         plan.policy_editor = _policy_editor(plan, options, f"the token needs {_permission(plan)}")
     except SetupError as error:
         plan.warnings.append(
-            f"the write probe works, but the sidecars share one key. For a key each: {error}"
+            f"the write probe works, but all sidecars share one key, and setup can't change that: {error}"
         )
 
 
