@@ -249,11 +249,11 @@ class HealthChecks:
 
     def start_of(self, problem: Problem) -> float:
         """Return when a problem began. For a problem that blocks writes, that is the start of the outage."""
-        outage = self.writes.outages.last
+        outages = self.writes.outages
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
-        if is_outage and problem.cause is not RECURRING and outage and outage.end >= problem.since:
-            return outage.start
-        return problem.since
+        if not is_outage or problem.cause is RECURRING or outages.last is None:
+            return problem.since
+        return outages.last.start if outages.present or outages.last.end >= problem.since else problem.since
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""

@@ -35,7 +35,7 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
-from raft_exporter.views.outages import Outage, outages
+from raft_exporter.views.outages import ReportedOutage, outages
 from raft_exporter.views.partitions import without_majority
 from raft_exporter.views.periods import Period, active, merged, pause_at
 from raft_exporter.views.problems import problem_texts
@@ -182,7 +182,9 @@ def _dated(period: Period, pauses: Sequence[Span]) -> Period:
     return replace(period, began=max(period.began, first[0] - MAX_GAP))
 
 
-def _impact(found: Sequence[Outage], problems: Sequence[Period], until: float, *, has_history: bool) -> str:
+def _impact(
+    found: Sequence[ReportedOutage], problems: Sequence[Period], until: float, *, has_history: bool
+) -> str:
     """Return the duration, the cause and the pages of the longest outages, as a list."""
     lines = []
     for outage in found[:_LONGEST]:

@@ -22,7 +22,7 @@ That allows for a gap between two samples at the start of the outage, and for on
 """
 
 
-class Outage(NamedTuple):
+class ReportedOutage(NamedTuple):
     """One outage: a time in which no sidecar saw a working leader.
 
     It has several ``pauses`` if writes stopped repeatedly while the same page was firing.
@@ -63,7 +63,7 @@ class Outage(NamedTuple):
         return f"{text} No sidecar saw a working leader. {part}"
 
 
-def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[Outage]:
+def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[ReportedOutage]:
     """Return the outages of a report: those with proof or a page first, and then by length, descending.
 
     ``alerts`` must be sorted by their time.
@@ -76,7 +76,7 @@ def outages(found: Impact, alerts: Sequence[DueAlert]) -> list[Outage]:
         first = bisect_left(pages, start, key=attrgetter("at"))
         due = pages[first : bisect_right(pages, end, key=attrgetter("at"))]
         if own := overlapping(pauses, start, end):
-            groups.append(Outage(own, overlapping(found.blocked, start, end), due))
+            groups.append(ReportedOutage(own, overlapping(found.blocked, start, end), due))
     return sorted(groups, key=lambda each: (bool(each.proven or each.pages), each.seconds), reverse=True)
 
 

@@ -5,8 +5,12 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
 from raft_exporter.health.alerts.status import STILL_SLOW
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
+from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_periods import impact
-from raft_exporter.health.history.writes import WriteState
+from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.history.writes import Inference, WriteState
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
 from tests.health.alerts.outages import resolutions
@@ -210,6 +214,12 @@ def test_a_restarted_sidecar_counts_only_the_blocked_time_since_its_start():
     assert sidecars["n2"].health.writes.blocked_seconds == pytest.approx(5, abs=1)
 
 
+def test_a_page_that_this_sidecar_has_only_from_a_report_begins_with_the_outage():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(20)
+    relayed = Problem(check=LEADER_UNRESPONSIVE, peer="n1", since=sidecars.now + 0.1)
+    assert sidecars["n2"].health.start_of(relayed) == 5.5
+
+
 def test_the_probe_in_an_old_report_does_not_count():
     sidecars = ProbingSidecars().all_probes(FAILED).run(2)
     sidecars.stopped, sidecars.results = {"n2", "n3"}, {}
@@ -225,6 +235,14 @@ def test_leader_changes_in_an_outage_that_has_paged_do_not_count_for_a_ticket(ou
         sidecars.leader, sidecars.status = leader, {node: {"term": term} for node in sidecars.stories}
         sidecars.run(1)
     assert sidecars["n3"].health._trends.leader_changes == changes
+
+
+@pytest.mark.parametrize(("woke_at", "start"), [(21, -40), (0, 10)], ids=["a pause", "a step of the clock"])
+def test_an_outage_goes_on_while_the_sidecar_is_paused(woke_at, start):
+    record, probes = WriteRecord(), ProbedWrites(failing_since=10)
+    record.enter(record.entry(probes, Inference(), 20), 1000, woke_at=0)
+    record.enter(record.entry(probes, Inference(), 21), 1050, woke_at=woke_at)
+    assert record.outages.present.start == start
 
 
 def test_the_periods_are_in_unix_time():

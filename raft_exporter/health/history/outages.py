@@ -18,8 +18,8 @@ _APART: Final = 10.0
 """Seconds for which writes must work between two outages. Otherwise, they count as one."""
 _UNSEEN: Final = 30.0
 """Seconds for which an outage can last without evidence: before its detection, or in the last election."""
-_MEASURED_WITHIN: Final = 10.0
-"""The most seconds from the start of an outage until the probes show it: an interval and a timeout."""
+_MEASURED_WITHIN: Final = 15.0
+"""The most seconds until the probes show an outage: their interval, their timeout, and a late report."""
 _KEPT: Final = 1000
 
 
@@ -102,22 +102,32 @@ class Outages:
             _take_reported_start(self.last, reported_starts)
         return measured_since
 
+    def add_pause(self, seconds: float) -> None:
+        """Record that the sidecar was paused. Its clock has stood still, but the present outage has not.
+
+        Writes may also have worked during the pause, so a later start in a report takes precedence.
+        """
+        if outage := self.present:
+            outage.start, outage.is_start_sure = outage.start - seconds, False
+
     def _measured_since(self, writes: Writes) -> float | None:
         """Return since when the write probes show an outage. None if they show none.
 
         If the inference shows an outage, it is enough that no probe works. For example, all servers are
         killed, so that none of them receives a probe.
 
-        A probe can have failed for a reason of its own before, as on a sealed server. So the outage begins no
-        earlier than the time at which writes last worked.
+        A probe can have failed long before for a reason of its own, as on a sealed server. The outage then
+        begins when writes last worked.
         """
         probes, inference = writes.probes, writes.inference
-        for since in (probes.failing_since, probes.suspected_since):
-            if since is not None:
-                return max(since, self._worked_at - _MEASURED_WITHIN)
-        if probes.none_works_since is not None and (inference.work is False or inference.is_alone):
-            return max(probes.none_works_since, self._worked_at)
-        return None
+        is_inferred = inference.work is False or inference.is_alone
+        starts = (
+            probes.failing_since,
+            probes.suspected_since,
+            probes.none_works_since if is_inferred else None,
+        )
+        since = next((start for start in starts if start is not None), None)
+        return self._worked_at if since is not None and self._worked_at - since > _MEASURED_WITHIN else since
 
     def _inferred_since(self, writes: Writes) -> float | None:
         """Return since when the problems show an outage. None if they show none.
@@ -135,11 +145,9 @@ class Outages:
     def _continue(self, since: float, writes: Writes, woke_at: float, *, is_measured: bool) -> None:
         """Begin an outage at the time ``since``, or prolong the last one if it ended shortly before."""
         outage = self.last
-        is_only_inferred = outage is not None and not (outage.is_measured or outage.is_over)
-        if outage and is_measured and is_only_inferred and self._worked_at > outage.start:
-            # So far, only a problem has shown this outage, and the probes have still worked.
-            self._all.pop()
-            outage = self.last
+        if outage and is_measured and not (outage.is_measured or outage.is_over):
+            # So far, only a problem has shown this outage. It began later if the probes have still worked.
+            outage.start = since if self._worked_at > outage.start else min(outage.start, since)
         if outage is None or since - outage.end >= (_APART if self._worked_at >= outage.end else _UNSEEN):
             has_start = self._worked_at > min(woke_at, since - _UNSEEN)
             is_sure = has_start and not writes.inference.is_alone and writes.probes.suspected_since is None

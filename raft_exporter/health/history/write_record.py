@@ -43,8 +43,8 @@ class WriteRecord:
         """The periods of working and of blocked writes that the inference has proven, oldest first."""
         self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
         """The periods that the write probes or the Go observer have measured, exact to a few seconds."""
-        self._entered_at = NEVER
-        """The Unix time of ``latest``. Unlike the sidecar's own clock, it shows a pause of the sidecar."""
+        self._offset = 0.0
+        """How far the Unix time was ahead at the latest entry. That grows while the sidecar is paused."""
         self._counted_until = NEVER
         """The time up to which ``blocked_seconds`` is complete."""
         self._failed_at = NEVER
@@ -83,8 +83,11 @@ class WriteRecord:
     ) -> None:
         """Record an entry. :meth:`Outages.update` explains ``woke_at`` and ``reported_starts``."""
         before, self.latest = self.latest, writes
+        paused_for, self._offset = offset - self._offset, offset
+        if woke_at >= before.at and paused_for > MAX_GAP:
+            self.outages.add_pause(paused_for)
         blocked_since = self.outages.update(writes, woke_at=woke_at, reported_starts=reported_starts)
-        self._add_inferred(before, writes, offset)
+        self._add_inferred(before, writes, gap=writes.at - before.at + paused_for)
         if period := self._probed_period(writes, blocked_since):
             write_periods.add_probed(self.measured, period.in_unix_time(offset))
         starts = [since for since in (blocked_since, writes.probes.interrupted_since) if since is not None]
@@ -93,11 +96,11 @@ class WriteRecord:
             self.blocked_seconds += max(writes.at - max(*starts, self._counted_until, woke_at), 0.0)
             self._counted_until = writes.at
 
-    def _add_inferred(self, before: Writes, writes: Writes, offset: float) -> None:
-        """Add what the inference of an entry proves to ``inferred``. ``before`` is the previous entry."""
+    def _add_inferred(self, before: Writes, writes: Writes, *, gap: float) -> None:
+        """Add what the inference of an entry proves. ``before`` is the entry of ``gap`` seconds earlier."""
+        offset = self._offset
         write_periods.take_back(self.inferred, writes.inference.doubted_since + offset)
         wall, earlier, proof = writes.at + offset, _proof(before), _proof(writes)
-        gap, self._entered_at = wall - self._entered_at, wall
         if proof is None:
             return
         continues = earlier is not None and earlier.work is proof.work and 0 <= gap <= MAX_GAP

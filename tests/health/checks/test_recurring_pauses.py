@@ -53,7 +53,9 @@ def test_the_page_stays_between_the_pauses_and_forbids_restarts_although_writes_
         assert {sidecars.view(node).health.effect for node in sidecars.stories} == {"at_risk"}
         assert sidecars.released() == set()
         pause(sidecars, 1, replaced=False)
-    assert series(sidecars.run(55))["no_leader", ""].resolution.startswith("Writes work again, after about")
+    assert series(sidecars.run(55))["no_leader", ""].resolution == (
+        "Writes work again. The interruptions went on for about 160 seconds. All voters work."
+    )
 
 
 @pytest.mark.slow

@@ -69,7 +69,7 @@ def test_an_outage_begins_with_the_failed_probes_if_they_have_worked_during_its_
 def test_a_probe_that_has_failed_for_long_does_not_date_the_outage():
     recorder = Recorder().works(100, none_works_since=1).problem(10, none_works_since=1)
     assert recorder.spans() == [(100, 110)]
-    assert Recorder().works(100).unknown(10, failing_since=1).spans() == [(90, 110)]
+    assert Recorder().works(100).unknown(10, failing_since=1).spans() == [(100, 110)]
 
 
 def test_a_sidecar_that_was_paused_does_not_know_the_start():

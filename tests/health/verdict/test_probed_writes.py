@@ -181,8 +181,8 @@ def test_an_outage_stays_blocked_when_its_only_witness_stops():
 
 
 @pytest.mark.parametrize("seconds", [6, 45])
-def test_failing_probes_allow_only_the_restart_of_the_leader(seconds):
-    assert ProbingSidecars().run(30).all_probes(FAILED).run(seconds).released() == {"n1"}
+def test_failing_probes_allow_no_restart(seconds):
+    assert ProbingSidecars().run(30).all_probes(FAILED).run(seconds).released() == set()
 
 
 @pytest.mark.slow
