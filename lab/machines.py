@@ -310,12 +310,12 @@ def booted(count, home, *systems, subnet=SUBNET, further=()):
         yield machines
 
 
-def released_package(home):
-    """Return the .deb of the last release. It has that release's source."""
-    if path := os.environ.get("RELEASED_PACKAGE"):
+def released_package(home, version=LAST_RELEASE):
+    """Return the .deb of a release, by default the last one. It has that release's source."""
+    if version == LAST_RELEASE and (path := os.environ.get("RELEASED_PACKAGE")):
         return Path(path)
     home = home / "released"
-    source = extract(LAST_RELEASE, home / "package/opt/released")
+    source = extract(version, home / "package/opt/released")
     compileall.compile_dir(source / "raft_exporter", quiet=1)
     return _package(source, home, "/opt/released")
 

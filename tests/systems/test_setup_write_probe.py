@@ -34,8 +34,8 @@ WITH_PROBE = f"{YES} --write-probe"
 PID = "systemctl show --property MainPID --value raft-exporter"
 ITEM = {"Items": {"a": "b"}}
 PROBES = {
-    "vault": (("DELETE", "/v1/cubbyhole/raft-exporter"), (204, "")),
-    "consul": (("PUT", "/v1/kv/raft-exporter/probe?cas=1"), (200, False)),
+    "vault": (("DELETE", "/v1/cubbyhole/raft-exporter/any"), (204, "")),
+    "consul": (("PUT", "/v1/kv/raft-exporter/probe?cas=1", 1), (200, False)),
     "nomad": (("PUT", "/v1/var/raft-exporter/probe?cas=1", ITEM), (409,)),
 }
 """The request, and the status and the body with which it has worked."""
@@ -43,7 +43,8 @@ OTHER_WRITES = {
     "vault": [
         ("PUT", "/v1/cubbyhole/raft-exporter", {"a": "b"}),
         ("DELETE", "/v1/cubbyhole/other"),
-        ("DELETE", "/v1/cubbyhole/raft-exporter/below"),
+        ("PUT", "/v1/cubbyhole/raft-exporter/any", {"a": "b"}),
+        ("DELETE", "/v1/cubbyhole/raft-exporter/any/below"),
         ("PUT", "/v1/sys/policies/acl/other", {"policy": "# none"}),
         ("POST", "/v1/auth/token/create", {"ttl": "1m"}),
     ],
@@ -116,7 +117,7 @@ def test_a_new_token_can_send_the_probe_and_no_other_write(system, tmp_path):
 @EACH_SYSTEM
 def test_the_probe_is_turned_on_after_an_upgrade_and_off_before_a_downgrade(system, tmp_path):
     with booted(2, tmp_path, system) as machines, clusters_on(machines, tmp_path, system) as (cluster,):
-        (first, second), released = machines, released_package(tmp_path)
+        (first, second), released = machines, released_package(tmp_path, "0.7.0")  # has no write probe
         for host in machines:
             host.run(f"apt install {released}")
         first.run(YES)
@@ -152,6 +153,38 @@ def test_the_probe_is_turned_on_after_an_upgrade_and_off_before_a_downgrade(syst
         assert "write_probe" not in api_of(second)
         second.run(f"{INSTALL}systemctl reset-failed; {JOIN}")
         assert api_of(second)["write_probe"] is True
+
+
+def probe_lines(host):
+    """Return the words of doctor about the write probe, once the probe has a result. No check may fail."""
+    require("the probe has worked", lambda: " ago" in "".join(_probe_lines(host)))
+    host.run("raft-exporter doctor")
+    return " ".join(_probe_lines(host))
+
+
+def _probe_lines(host):
+    return [line for line in host.sh("raft-exporter doctor --all").stdout.splitlines() if " probe " in line]
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_shared_key_works_after_an_upgrade_and_after_a_rollback(system, tmp_path):
+    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
+        released = released_package(tmp_path, "0.8.0")
+        host.run(f"apt install {released}")
+        host.run(WITH_PROBE)
+        host.run(INSTALL)
+        assert "own probe key" in probe_lines(host)
+        assert "cant_tell" not in host.run("journalctl --unit raft-exporter")
+
+        (own_keys,) = recipe("Give each sidecar its own key")
+        assert "cubbyhole/raft-exporter/+" in host.run(own_keys, "y\n")
+        assert "own probe key" not in probe_lines(host)
+        assert "Nothing to change." in host.run(own_keys)
+        require_only_the_probe(host, cluster)
+
+        host.run(f"apt install --yes --allow-downgrades {released}")
+        assert "took" not in probe_lines(host)
+        assert "Nothing to change." in host.run(WITH_PROBE)
 
 
 @EACH_SYSTEM
