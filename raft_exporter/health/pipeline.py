@@ -249,11 +249,11 @@ class HealthChecks:
 
     def start_of(self, problem: Problem) -> float:
         """Return when a problem began. For a problem that blocks writes, that is the start of the outage."""
-        outages = self.writes.outages
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
-        if not is_outage or problem.cause is RECURRING or outages.last is None:
-            return problem.since
-        return outages.last.start if outages.present or outages.last.end >= problem.since else problem.since
+        outages = (
+            self.writes.outages.since(problem.since) if is_outage and problem.cause is not RECURRING else []
+        )
+        return outages[-1].start if outages else problem.since
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""
@@ -347,7 +347,7 @@ class HealthChecks:
             now,
             others=verdict.vote.inhibiting,
             departed=departed,
-            probes_failed_at=self.writes.outages.measured_until,
+            writes=self.writes,
         )
         self.exported.conclude(inputs, verdict)
         self.repairs.update(verdict, self.ledger.resolved, now)

@@ -15,6 +15,7 @@ from typing import Final, NamedTuple
 from raft_exporter.health.alert_timers import GROUP_WAIT, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.history.write_periods import Span, union, without
@@ -74,15 +75,18 @@ def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueA
     """Yield an alert for each problem that has alerted, before any inhibition.
 
     The isolation of a node counts as RaftQuorumLost if no sidecar saw a leader, because Prometheus then pages
-    with that alert.
+    with that alert. RaftWritesUnknown has the same condition: a sidecar only suspects it, so the event log
+    does not say that it has alerted.
     """
     for period in problems:
         check = BY_NAME.get(period.raised.check or "")
-        if check is None or period.alerted is None:
+        is_in_pause = bool(pause_at(pauses, period.raised.at))
+        alerted = period.raised.at if check is WRITES_UNKNOWN and is_in_pause else period.alerted
+        if check is None or alerted is None:
             continue
-        if check is NODE_ISOLATED and pause_at(pauses, period.raised.at):
+        if check is NODE_ISOLATED and is_in_pause:
             check = QUORUM_LOST
-        yield DueAlert(check, period.alerted, period.span[1], (period,))
+        yield DueAlert(check, alerted, period.span[1], (period,))
 
 
 def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:

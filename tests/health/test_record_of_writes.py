@@ -142,6 +142,7 @@ def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
         "Writes may be blocked. The sidecar's write probe fails, and no other sidecar sees writes work.",
     )
     sidecars.all_probes(WORKED).run(3)
+    assert (blocked_seconds(sidecars), reported(sidecars)) == (49.5, [])
     assert (
         sidecars[node]
         .health.exported.series[UNKNOWN_PAGE]
@@ -207,6 +208,16 @@ def test_that_wait_delays_no_other_page():
     sidecars.dead, sidecars.leader = {"n3"}, "n1"
     assert ("quorum_lost", "") not in alerts(sidecars.run(28))
     assert ("quorum_at_risk", "") in alerts(sidecars)
+
+
+def test_that_wait_ends_in_time_for_the_page_about_failing_probes():
+    sidecars = ProbingSidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(40)
+    sidecars.dead, sidecars.leader = set(), "n1"
+    assert alerts(sidecars.run(28).all_probes(FAILED).run(19)) == {("quorum_lost", "")}
+    assert max(each.held_until for each in sidecars["n1"].health.exported.series.values()) <= sidecars.now + 5
+    assert alerts(sidecars.run(3)) == set()
 
 
 def test_a_restarted_sidecar_counts_only_the_blocked_time_since_its_start():

@@ -158,3 +158,10 @@ def test_the_first_screen_has_the_blocked_and_the_unknown_time_and_each_cause():
     assert causes == ["n2 is sealed. Later: n2 and n3 are sealed. |", "n3 is unreachable. |"]
     assert "| test | A test. |" in rest
     assert "| warning | n2 is sealed. |" in rest
+
+
+@pytest.mark.parametrize(("worked_until", "was_due"), [(60.0, True), (1000.0, False)])
+def test_a_suspicion_about_writes_was_due_to_page_unless_a_sidecar_saw_them_work(worked_until, was_due):
+    events = {"n2": [check(100.0, RAISED, "writes_unknown"), check(200.0, CLEARED, "writes_unknown")]}
+    writes = [WritePeriod(0.0, worked_until, work=True), WritePeriod(200.0, 1000.0, work=True)]
+    assert ("Due to page after 40s: RaftWritesUnknown." in report(events, [], 0.0, 1000.0, writes)) is was_due

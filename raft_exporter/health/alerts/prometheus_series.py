@@ -25,6 +25,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.absences import FIRST_REPORTS
 from raft_exporter.health.alert_timers import (
+    EVALUATION,
     EXPORTER_DOWN_EVALUATION,
     GROUP_WAIT,
     HELD,
@@ -36,6 +37,7 @@ from raft_exporter.health.alert_timers import (
     WAIT_FOR_DETAILS,
 )
 from raft_exporter.health.alerts.notifications import Notices, if_no_writes
+from raft_exporter.health.alerts.relapse import awaits_relapse_until
 from raft_exporter.health.alerts.resolution import TEST_ENDED, resolution_of
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
@@ -43,7 +45,7 @@ from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.leader import OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.history.write_record import CALM
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.problems.inhibition import INHIBITING, is_inhibited, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -146,7 +148,7 @@ class ExportedAlerts:
         The sidecar delays an alert if only another sidecar knows its details. See :func:`_awaits_details`.
         """
         self._outage_at = NEVER
-        """When this sidecar last exported the alert of an outage, apart from its wait for ``CALM``."""
+        """When this sidecar last exported the alert of an outage, apart from the wait for a relapse."""
         self._blind_at: float | None = None
         """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
         self._missed: Set[Key] = set()
@@ -167,9 +169,9 @@ class ExportedAlerts:
         lost: Problem | None,
         now: float,
         *,
+        writes: WriteRecord,
         others: Set[Key],
         departed: Sequence[tuple[str, ...]] = (),
-        probes_failed_at: float = NEVER,
     ) -> None:
         """Start, continue or end each alert series, according to the present problems in ``notices``.
 
@@ -179,7 +181,6 @@ class ExportedAlerts:
           come from the reports: see :meth:`inhibiting`.
         - ``departed`` has, from each report, the ids in the label ``missing`` of that sidecar's
           RaftQuorumAtRisk: see :meth:`departed`.
-        - ``probes_failed_at`` is when the write probes last showed an outage.
         """
         if self._blind_at is None or witness < Witness.MOST_REPORTS:
             self._blind_at = now
@@ -203,19 +204,21 @@ class ExportedAlerts:
         present = {key: series for key, series in kept.items() if not _is_new_part(key, kept)}
         firing = {*present, *self.inhibiting(now), *self._missed}
         present = {key: _with_inhibition(series, firing, now) for key, series in present.items()}
-        held_until = {key: _held_until(series, present, notices) for key, series in present.items()}
-        if any(each.problem.check.affects_writes and now <= held_until[key] for key, each in present.items()):
-            self._outage_at = now
         self.series = {
-            key: series._replace(
-                held_until=max(held_until[key], _until_writes_are_back(series, notices, probes_failed_at))
-            )
+            key: series._replace(held_until=_held_until(series, present, notices))
             for key, series in present.items()
         }
-        self.fires_until = {key: until for key, until in self.fires_until.items() if until > now} | {
-            key: series.held_until + series.problem.check.delivery.keep_firing
-            for key, series in self.series.items()
-        }
+        if any(each.problem.check.affects_writes and now <= each.held_until for each in self.series.values()):
+            self._outage_at = now
+        self.fires_until = {key: until for key, until in self.fires_until.items() if until > now}
+        for key, series in self.series.items():
+            until = awaits_relapse_until(series.problem, notices, writes) if series.is_delivered else NEVER
+            self.fires_until[key] = max(series.held_until, until) + series.problem.check.delivery.keep_firing
+            # The wait for a relapse can end early, but an alert that was sent directly to Alertmanager can't
+            # be shortened. So the series is extended only a few seconds at a time.
+            self.series[key] = series._replace(
+                held_until=max(series.held_until, min(until, now + EVALUATION))
+            )
 
     def conclude(self, inputs: CheckInput, verdict: Verdict) -> None:
         """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts."""
@@ -379,25 +382,6 @@ def _held_until(series: AlertSeries, present: Mapping[Key, AlertSeries], notices
     if is_next_due:
         return after_repair
     return max(after_repair, series.since + SHORTEST_OUTAGE_ALERT)
-
-
-def _until_writes_are_back(series: AlertSeries, notices: Notices, probes_failed_at: float) -> float:
-    """Return until when the page about an outage stays, because the write probes have lately failed.
-
-    The page stays until they have worked for ``CALM``, and then for the usual ``OUTAGE_HELD``. For example,
-    writes work for 30 s during a repair, and then fail again. The pager gets one page for both outages, and
-    does not hear that writes work in the middle of the second one.
-
-    The result is ``NEVER`` for any other series, and while another page is due, which this one could inhibit.
-    """
-    key = series.problem.key
-    if not (series.problem.check.is_about_writes and series.is_delivered):
-        return NEVER
-    if any(
-        each.pages and each.notifies and each.key != key for each in (*notices.problems, *notices.suspected)
-    ):
-        return NEVER
-    return probes_failed_at + CALM + OUTAGE_HELD
 
 
 def _inhibited_ticket_held_until(series: AlertSeries, present: Mapping[Key, AlertSeries]) -> float:

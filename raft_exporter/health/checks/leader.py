@@ -55,7 +55,7 @@ _SLOW_ANSWER: Final = 2.0
 """Seconds that a busy leader can need for an answer."""
 
 
-_FAILOVER: Final = 40.0
+FAILOVER: Final = 40.0
 """Seconds for which the write probes can fail without a page. A failover can take about 30 s."""
 _TAKES_OVER: Final = 20.0
 """Seconds that a new leader gets for its first write, before failing write probes page.
@@ -311,7 +311,7 @@ def _is_no_failover(inputs: CheckInput, since: float | None) -> bool:
     check share. If another cause appeared during the wait, it would take over that timer, and fire too early.
     """
     free_since = max(inputs.state.node.leader_since, inputs.other_outage_at)
-    return since is not None and inputs.now - since >= _FAILOVER and inputs.now - free_since >= _TAKES_OVER
+    return since is not None and inputs.now - since >= FAILOVER and inputs.now - free_since >= _TAKES_OVER
 
 
 def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:

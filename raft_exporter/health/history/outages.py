@@ -68,8 +68,11 @@ class Outages:
         return self.last.end if self.last and self.last.is_measured else NEVER
 
     def since(self, at: float) -> list[Outage]:
-        """Return the outages that have lasted until the time ``at`` or longer, oldest first."""
-        return [outage for outage in self._all if outage.end >= at]
+        """Return the outages that belong to a problem which began at the time ``at``, oldest first.
+
+        A problem is found late, so an outage that had only just ended by then belongs to it too.
+        """
+        return [outage for outage in self._all if not outage.is_over or at - outage.end < _APART]
 
     def reported_age(self, now: float) -> float | None:
         """Return the seconds since the latest outage began, for the sidecars that have missed its start.

@@ -120,6 +120,8 @@ class WriteRecord:
         probes = writes.probes
         if probes.fail:
             self._failed_at = writes.at
+        if probes.suspected_since is not None and not writes.inference.is_alone and writes.work is None:
+            return None  # only this sidecar's server may fail
         if blocked_since is not None:
             return Measurement(blocked_since, writes.at, work=False)
         if probes.interrupted_since is not None:

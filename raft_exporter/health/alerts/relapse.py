@@ -1,0 +1,40 @@
+"""Keeps the page about an outage open until the write probes show that writes are really back.
+
+Writes often fail again during a repair. For example, they work for 30 s, and then the next server stops. The
+pager should get one page for both outages, and must not hear that writes work in the middle of the second.
+
+An open page can inhibit the next one. So the wait ends as soon as a different page is in sight.
+"""
+
+from __future__ import annotations
+
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alert_timers import OUTAGE_HELD
+from raft_exporter.health.alerts.notifications import Notices
+from raft_exporter.health.checks.leader import FAILOVER, LEADER_UNRESPONSIVE
+from raft_exporter.health.history.write_record import CALM, WriteRecord
+from raft_exporter.health.problems.inhibition import is_inhibited
+from raft_exporter.health.problems.problem import Problem
+
+
+def awaits_relapse_until(page: Problem, notices: Notices, writes: WriteRecord) -> float:
+    """Return until when the alert of a problem stays, in case writes fail again. ``NEVER`` if it need not.
+
+    The alert stays until the write probes have worked for ``CALM``, and then for the usual ``OUTAGE_HELD``.
+    """
+    if not page.check.is_about_writes or _is_other_page_near(page, notices, writes):
+        return NEVER
+    return writes.outages.measured_until + CALM + OUTAGE_HELD
+
+
+def _is_other_page_near(page: Problem, notices: Notices, writes: WriteRecord) -> bool:
+    """Return whether a different page is due, or may be due within the time that ``page`` needs to end."""
+    problems = (*notices.problems, *notices.pending, *notices.suspected)
+    if any(each.key == page.key for each in problems):
+        return False  # the problem of this page is back
+    if any(each.pages and each.waits_for <= OUTAGE_HELD for each in problems):
+        return True
+    # The page about failing probes is never pending, so look at the probes themselves.
+    since = writes.probes.failing_since
+    is_near = since is not None and writes.latest.at - since >= FAILOVER - OUTAGE_HELD
+    return is_near and is_inhibited((LEADER_UNRESPONSIVE.name, ""), page.key)
