@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.history.write_periods import (
     MAX_GAP,
@@ -245,7 +246,10 @@ def _cause(problems: Sequence[Period]) -> str:
     """
     events = [period.raised for period in problems]
     # Prefer confirmed problems to suspected ones, because any sidecar that is cut off suspects a lost quorum.
-    confirmed = [event for event in events if event.blocks_writes is not None] or events
+    # ``writes_unknown`` is never confirmed, and still says more about an outage than a ticket does.
+    confirmed = [
+        each for each in events if each.blocks_writes is not None or each.check == WRITES_UNKNOWN.name
+    ] or events
     first = min(confirmed, key=attrgetter("at"))
     worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
     shown = (first, worst) if worst.at - first.at > SAME else (worst,)

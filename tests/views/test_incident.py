@@ -165,3 +165,10 @@ def test_a_suspicion_about_writes_was_due_to_page_unless_a_sidecar_saw_them_work
     events = {"n2": [check(100.0, RAISED, "writes_unknown"), check(200.0, CLEARED, "writes_unknown")]}
     writes = [WritePeriod(0.0, worked_until, work=True), WritePeriod(200.0, 1000.0, work=True)]
     assert ("Due to page after 40s: RaftWritesUnknown." in report(events, [], 0.0, 1000.0, writes)) is was_due
+
+
+def test_a_ticket_at_the_end_of_a_suspected_outage_is_not_its_cause():
+    lag = replace(check(190.0, RAISED, "follower_lagging", "n3"), blocks_writes=False)
+    events = {"n2": [check(100.0, RAISED, "writes_unknown"), lag, check(200.0, CLEARED, "writes_unknown")]}
+    writes = [WritePeriod(0.0, 60.0, work=True), WritePeriod(200.0, 1000.0, work=True)]
+    assert "writes_unknown" in report(events, [], 0.0, 1000.0, writes).split("- Cause: ")[1].splitlines()[0]
