@@ -179,9 +179,9 @@ def test_a_rate_limit_blocks_nothing():
 
 
 def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_does_not_blame_it():
-    sidecars = ProbingSidecars().all_probes(FAILED).run(20)
+    sidecars = ProbingSidecars().all_probes(FAILED).run(38)
     sidecars.dead, sidecars.leader = {"n1"}, ""
-    sidecars.run(21).leader = "n2"
+    sidecars.run(3).leader = "n2"
     assert ("leader_unresponsive", "n2") not in alerts(sidecars.run(4))
 
 

@@ -189,21 +189,19 @@ def test_a_new_sidecar_knows_that_the_page_of_the_others_still_inhibits_a_ticket
         assert sidecars.sent(setup) == [AT_RISK, *tickets], setup
 
 
-@pytest.mark.parametrize(
-    ("blind", "beginning"),
-    [
-        (SidecarStatus(node_failure="sealed"), "Writes work again, after"),
-        (SidecarStatus(refused_token="403."), "The sidecars can see a leader again. Writes work."),
-    ],
-)
-def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed(blind, beginning):
+def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed_this_time():
     story, answers = Story(), [probe(peer) for peer in ("n1", "n2", "n3")]
     story.run(5.0, leading(), *answers)
-    story.sidecar, story.table.inputs.up["node"] = blind, False
-    story.run(70.0, StatusLost(), *answers, every=1.0)
-    story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
-    story.run(80.0, leading(), *answers)
-    assert story.health.exported.series["writes_unknown", ""].resolution.startswith(beginning)
+    for blind, beginning in (
+        (SidecarStatus(node_failure="sealed"), "Writes work again, after"),
+        (SidecarStatus(refused_token="403."), "The sidecars can see a leader again. Writes work."),
+    ):
+        story.sidecar, story.table.inputs.up["node"] = blind, False
+        story.run(story.now + 65, StatusLost(), *answers, every=1.0)
+        story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
+        story.run(story.now + 10, leading(), *answers)
+        assert story.health.exported.series["writes_unknown", ""].resolution.startswith(beginning)
+        story.run(story.now + 60, leading(), *answers, every=1.0)
 
 
 def test_only_a_leader_that_lasts_proves_the_repair():

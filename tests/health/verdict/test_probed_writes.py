@@ -157,6 +157,12 @@ def test_another_page_about_the_outage_is_enough_even_in_its_last_seconds():
     assert exported(sidecars.run(30)) == {PAGE}
 
 
+def test_the_leader_gets_time_for_its_first_write_after_another_outage():
+    sidecars = stall_leader(ProbingSidecars().all_probes(None).run(18))
+    sidecars.blocked = {}
+    assert not any(PAGE in story.health.findings.firing for story in sidecars.run(8).stories.values())
+
+
 def test_a_new_leader_gets_time_for_its_first_write():
     sidecars = ProbingSidecars().all_probes(FAILED).run(35)
     sidecars.leader = "n2"
@@ -192,6 +198,16 @@ def test_failing_probes_allow_no_restart_that_the_checks_refuse():
     sidecars.status = {node: {"last_log_index": None, "commit_index": None} for node in sidecars.stories}
     assert sidecars.run(70).released() == set()
     assert sidecars.all_probes(FAILED).run(45).released() == set()
+
+
+def test_failing_probes_do_not_waive_the_proof_that_the_other_voters_are_up_to_date():
+    sidecars = ProbingSidecars()
+    sidecars.answers_with = {node: {"last_log_index": None} for node in sidecars.stories}
+    sidecars.status = {node: {"last_log_index": None, "commit_index": None} for node in sidecars.stories}
+    for node in sidecars.stories:
+        sidecars.restart(node)
+    (reason,) = sidecars.run(5).all_probes(FAILED).run(2).advice("n1", "n2").reasons
+    assert reason.startswith("The sidecar can't see the log of")
 
 
 class Recorded(ProbingSidecars):
