@@ -150,6 +150,12 @@ def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
     )
 
 
+def test_a_suspected_outage_is_unknown_in_the_report_from_the_start_of_the_first_failed_probe():
+    sidecars = only_sidecar("n2").all_probes(None).run(10)
+    record = sidecars["n2"].health.writes
+    assert impact(record.inferred, 10, sidecars.now, record.measured) == ([], [(15.5, 25)])
+
+
 def test_the_only_sidecar_suspects_nothing_if_only_its_api_port_is_closed():
     sidecars = only_sidecar("n2")
     sidecars.unreceived = {"n2"}
@@ -169,7 +175,8 @@ def test_a_sealed_server_does_not_prolong_an_outage_after_the_quorum_is_back():
     sidecars.run(20).evidence |= {"n1": [], "n2": []}
     sidecars.dead, sidecars.leader, sidecars.results = {"n3"}, "n1", {"n1": CANT_TELL, "n2": CANT_TELL}
     sidecars.run(25)
-    assert [blocked_seconds(sidecars), *reported(sidecars)] == pytest.approx([20, 20], abs=5)
+    # The inference proves an outage only until 2 s before its problem ends.
+    assert (blocked_seconds(sidecars), reported(sidecars)) == (19.5, [17.5])
     assert not sidecars["n1"].health.writes.is_measuring
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable
+from math import inf
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER
@@ -87,6 +88,8 @@ class WriteRecord:
         if woke_at >= before.at and paused_for > MAX_GAP:
             self.outages.add_pause(paused_for)
         blocked_since = self.outages.update(writes, woke_at=woke_at, reported_starts=reported_starts)
+        doubted_since = min(writes.inference.doubted_since, inf if blocked_since is None else blocked_since)
+        write_periods.take_back(self.inferred, doubted_since + offset)
         self._add_inferred(before, writes, gap=writes.at - before.at + paused_for)
         if period := self._probed_period(writes, blocked_since):
             write_periods.add_probed(self.measured, period.in_unix_time(offset))
@@ -99,7 +102,6 @@ class WriteRecord:
     def _add_inferred(self, before: Writes, writes: Writes, *, gap: float) -> None:
         """Add what the inference of an entry proves. ``before`` is the entry of ``gap`` seconds earlier."""
         offset = self._offset
-        write_periods.take_back(self.inferred, writes.inference.doubted_since + offset)
         wall, earlier, proof = writes.at + offset, _proof(before), _proof(writes)
         if proof is None:
             return
@@ -123,7 +125,11 @@ class WriteRecord:
         if probes.suspected_since is not None and not writes.inference.is_alone and writes.work is None:
             return None  # only this sidecar's server may fail
         if blocked_since is not None:
-            return Measurement(blocked_since, writes.at, work=False)
+            # If no server receives the probes, they show the start, but only the inference shows the end.
+            until = None if probes.can_tell else writes.inference.blocked_until
+            return Measurement(
+                blocked_since, writes.at if until is None else max(until, blocked_since), False
+            )
         if probes.interrupted_since is not None:
             is_pause = probes.interrupted_since - self.quick_at < INTERVAL + SLOW_AFTER
             return Measurement(probes.interrupted_since, writes.at, work=False) if is_pause else None
