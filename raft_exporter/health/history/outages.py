@@ -101,8 +101,8 @@ class Outages:
             self._worked_at = max(self._worked_at, probes.worked[1])
         if writes.work and not self.present:
             self._worked_at = writes.at
-        if self.last and not self.last.is_start_sure:
-            _take_reported_start(self.last, reported_starts)
+        if self.last:
+            _take_reported_start(self.last, reported_starts, woke_at)
         return measured_since
 
     def add_pause(self, seconds: float) -> None:
@@ -173,13 +173,19 @@ def _end_if_over(outage: Outage, writes: Writes) -> None:
         outage.end, outage.is_over = writes.at, True
 
 
-def _take_reported_start(outage: Outage, reported_starts: Iterable[float]) -> None:
+def _take_reported_start(outage: Outage, reported_starts: Iterable[float], woke_at: float) -> None:
     """Date an outage by the other sidecars' reports, if this sidecar is not sure about its start.
 
     The latest start counts, because that sidecar has seen writes work until then. For example, n3 is cut off
     at 11:00, and the quorum is lost at 12:00. n3's sidecar has suspected an outage since 11:00, and learns
     the true start when the network is repaired.
+
+    A sidecar that starts during an outage can believe for some seconds that writes work. So an outage that
+    seems to begin just after ``woke_at`` may be the one that the others have seen for long.
     """
     start = max((start for start in reported_starts if start <= outage.end), default=None)
-    if start is not None and (not outage.has_start or start - outage.start > _APART):
-        outage.start, outage.has_start = start, True
+    if start is None:
+        return
+    has_missed_it = not outage.has_start or start < woke_at <= outage.start < woke_at + _APART
+    if has_missed_it or (not outage.is_start_sure and start - outage.start > _APART):
+        outage.start, outage.has_start, outage.is_start_sure = start, True, False

@@ -91,6 +91,15 @@ def test_a_later_start_in_a_report_replaces_only_a_suspected_one(is_alone, repor
     assert recorder.works(1).spans() == [(start, 111)]
 
 
+@pytest.mark.parametrize(("worked_for", "start"), [(3, -100), (12, 12)])
+def test_a_new_sidecar_that_has_seen_writes_work_only_briefly_joins_the_outage_of_the_others(
+    worked_for, start
+):
+    recorder = Recorder().works(worked_for)
+    recorder.reported = [-100]
+    assert recorder.problem(5).outages.last.start == start
+
+
 def test_the_report_has_the_start_until_half_a_minute_after_the_end():
     outages = Recorder().works(10).problem(20).works(1).outages
     assert [outages.reported_age(now) for now in (60, 61)] == [50, None]
