@@ -139,6 +139,31 @@ def failing_snapshots(server):
 
 
 @contextmanager
+def slow_disk(server, seconds):
+    """Delay each fsync of a server by some seconds. A write needs several of them."""
+    calls = "fsync,fdatasync"
+    delay = ["-e", f"trace={calls}", "-e", f"inject={calls}:delay_exit={round(seconds * 1e6)}"]
+    command = [*ENDS_WITH_PARENT, find("strace"), "-f", "-qq", "-o", os.devnull, *delay, f"-p{server.pid}"]
+    tracer = Process("strace", command, server.home / "strace.log")
+    tracer.start()
+    try:
+        yield
+    finally:
+        tracer.stop()
+
+
+@contextmanager
+def probes_rate_limited(cluster):
+    """Let a quota of Vault or OpenBao refuse the write probes, and no other request."""
+    path = "/v1/sys/quotas/rate-limit/probes"
+    cluster.leader().call("POST", path, {"path": "cubbyhole/raft-exporter*", "rate": 1, "interval": "1h"})
+    try:
+        yield
+    finally:
+        cluster.leader().call("DELETE", path)
+
+
+@contextmanager
 def together(*faults):
     """Cause several faults."""
     with ExitStack() as stack:

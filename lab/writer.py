@@ -36,6 +36,8 @@ class Writer:
 
     def __init__(self, writes, timeline):
         self._writes, self._timeline = writes, timeline
+        self.timeout = WRITE_TIMEOUT
+        """Seconds after which a write counts as failed."""
         self._threads = {}
         self._lock = threading.Lock()
         self._acknowledged_at = None
@@ -63,7 +65,7 @@ class Writer:
         with server.new_session() as session:
             while not stopped.wait(WRITE_INTERVAL):
                 key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
-                error = _put(server, session, key, str(value), WRITE_TIMEOUT)
+                error = _put(server, session, key, str(value), self.timeout)
                 self._record(Write(server.name, began, acknowledged=not error, key=key, value=value))
                 # A write that hangs locks its key in Vault. Further writes to that key would not reach Raft.
                 count += error in {"", "ReadTimeout"}

@@ -10,6 +10,7 @@ from msgspec.structs import asdict
 
 from lab.network import SIDECAR_PORT
 from lab.servers import getting_started
+from lab.waiting import require
 from raft_exporter.demo.cluster import Process
 
 
@@ -55,6 +56,36 @@ class Sidecar(Process):
             yield
         finally:
             self._reload(usual)
+
+    @contextmanager
+    def without_reports(self):
+        """Restart the sidecar, so that it fetches no reports from the others."""
+        usual = self.config.read_text()
+        config = yaml.safe_load(usual)
+        config["reports"] = config.get("reports", {}) | {"enabled": False}
+        self.config.write_text(yaml.safe_dump(config))
+        self._restart()
+        try:
+            yield
+        finally:
+            self.config.write_text(usual)
+            self._restart()
+
+    @contextmanager
+    def without_write_probe(self):
+        """Restart the sidecar without the write probe."""
+        self._command.remove("--write-probe")
+        self._restart()
+        try:
+            yield
+        finally:
+            self._command.append("--write-probe")
+            self._restart()
+
+    def _restart(self):
+        self.stop()
+        self.start()
+        require(f"the {self.name} answers", self.view)
 
     def _reload(self, text):
         self.config.write_text(text)

@@ -71,6 +71,14 @@ class Variant(Struct, frozen=True):
         return self.three_voters or self.keeps_dead_servers
 
     @property
+    def newest(self):
+        return not self.oldest
+
+    @property
+    def bolt_log(self):
+        return not self.wal
+
+    @property
     def unseal_keys(self):
         """Whether a server with a seal needs its key after each start."""
         return not self.auto_unseal

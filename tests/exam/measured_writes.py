@@ -26,12 +26,12 @@ _LAST_WRITES = 3.0
 """Seconds after which the last entries of the writer have reached all disks."""
 
 
-def _pages(exam, since):
+def pages_since(exam, since):
     return [each for each in judge.new_notifications(exam.history, since) if each.severity == "critical"]
 
 
-def _expect_page(exam, since, seconds):
-    if pages := within(since + seconds - time.time(), lambda: _pages(exam, since)):
+def expect_page(exam, since, seconds):
+    if pages := within(since + seconds - time.time(), lambda: pages_since(exam, since)):
         exam.say(f"{pages[0].name} pages after {pages[0].notified - since:.0f} s")
     else:
         exam.complain(f"no page arrives within {seconds:g} s")
@@ -55,7 +55,7 @@ def idle_leader_disk_hangs(exam):
     """Nothing but the write probe touches the disk. The answer must not improve while the hang gets worse."""
     leader, asked = exam.cluster.leader(), exam.follower()
     with exam.away(leader), _hanging_while_idle(exam, leader) as began:
-        _expect_page(exam, began, 60)
+        expect_page(exam, began, 60)
         effects = set()
         while time.time() < began + _HANGS_FOR:
             effects.add(exam.health(asked).get("effect"))
@@ -74,7 +74,7 @@ def idle_follower_disk_hangs(exam):
         for asked in exam.cluster.servers:
             if exam.command(asked, "safe-to-restart", other.host).returncode == 0:
                 exam.complain(f"the sidecar of {asked.name} allows the restart of {other.name}")
-        _expect_page(exam, began, 90 + exam.history.longer_wait + exam.history.longer_scrape)
+        expect_page(exam, began, 90 + exam.history.longer_wait + exam.history.longer_scrape)
 
 
 @contextmanager
@@ -102,7 +102,7 @@ def leaders_pause(exam):
             require("a write", lambda since=resumed: exam.history.wait_for_write(since)[0], interval=0.2)
             time.sleep(_WORKS)
         exam.say(f"no write worked for {_blocked_since(exam, began) / (time.time() - began):.0%} of the time")
-        pages = _pages(exam, began)
+        pages = pages_since(exam, began)
         exam.say(f"pages: {', '.join(f'{each.name} after {each.notified - began:.0f} s' for each in pages)}")
         if not any(each.notified < began + 180 and each.ended > time.time() for each in pages):
             exam.complain("no page arrives within 180 s, and stays while the pauses recur")
@@ -200,7 +200,7 @@ def _expect_one_start(exam, server, began):
     if "sealed" not in text:
         exam.complain(f"the sidecar of {server.name} does not say that servers are sealed")
     for check in (each for each in checks if each["check"] == "quorum_lost"):
-        _compare(exam, f"the outage on {server.name}", check["since_seconds"], time.time() - began)
+        compare_seconds(exam, f"the outage on {server.name}", check["since_seconds"], time.time() - began)
 
 
 @contextmanager
@@ -214,22 +214,24 @@ def _measured(exam, what, *impaired):
         exam.until_healthy()
     exam.until_reported()
     exam.rest(pages_only=True)
-    within(60, lambda: not _pages(exam, began) or _last_message(exam, began))
+    within(60, lambda: not pages_since(exam, began) or _last_message(exam, began))
     time.sleep(exam.history.scrape_interval)
     true, span = _blocked_since(exam, began), round(time.time() - began) + 1
     file, asked = str(exam.cluster.home / f"outage-{began:.0f}.tar.gz"), exam.follower()
     exam.command(asked, "bundle", "--to", file)
     report = exam.command(asked, "report", file, "--last", f"{span}s").stdout
     durations = re.findall(r"- Writes (?:were|may have been) blocked for ([\d.hms]+)", report)
-    _compare(exam, "the report", sum(map(seconds_in, durations)), true)
-    _compare(exam, "Grafana", exam.monitor.blocked_seconds(span), true)
+    compare_seconds(exam, "the report", sum(map(seconds_in, durations)), true)
+    compare_seconds(exam, "Grafana", exam.monitor.blocked_seconds(span), true)
     if message := _last_message(exam, began):
-        _compare(exam, "the last message", seconds_in(message[1].replace(" ", "").replace("min", "m")), true)
+        compare_seconds(
+            exam, "the last message", seconds_in(message[1].replace(" ", "").replace("min", "m")), true
+        )
 
 
 def _last_message(exam, since):
     """Find the duration at the end of a page that began after ``since``."""
-    paged = min((each.notified for each in _pages(exam, since)), default=inf)
+    paged = min((each.notified for each in pages_since(exam, since)), default=inf)
     texts = (each.resolution for each in exam.history.heard if each.at > paged and not each.firing)
     return re.search(r"Writes work again, after ([^.]+)\.", " ".join(texts))
 
@@ -240,7 +242,7 @@ def _blocked_since(exam, since):
     return sum(end - start for start, end in pairwise([since, *times]) if end - start > 2)
 
 
-def _compare(exam, view, seconds, true):
+def compare_seconds(exam, view, seconds, true):
     exam.say(f"{view} has {seconds:.0f} s, and the writer {true:.0f} s")
     if abs(seconds - true) > max(10, true / 10):
         exam.complain(f"{view} has {seconds:.0f} s for an outage of {true:.0f} s")

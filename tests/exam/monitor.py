@@ -9,6 +9,7 @@ from collections import Counter
 from contextlib import ExitStack, suppress
 from datetime import datetime
 from math import inf
+from typing import NamedTuple
 
 import requests
 import yaml
@@ -30,6 +31,17 @@ from tests.grafana.queries import load, queries
 _INTERVAL = 2.0
 
 
+class Answer(NamedTuple):
+    """What the sidecar of the server ``name`` reported about writes. ``failed_for`` is in seconds."""
+
+    at: float
+    name: str
+    status: str
+    effect: str | None
+    writes: bool | None
+    failed_for: float | None
+
+
 class Monitor:
     """Adds alerts, opinions and the readings of the Raft logs to the history while the context is open."""
 
@@ -43,6 +55,8 @@ class Monitor:
         self.logs = RaftLogs()
         self.reported_at = {}
         """When a sidecar last had each check in its verdict."""
+        self.answers = []
+        self._about_writes = {}
         self.names = {}
         """The server for each id of a member."""
 
@@ -255,6 +269,7 @@ class Monitor:
                     online[named.name] += member["state"] == "online"
                     failed[named.name] += member["state"] in {"stalled", "offline"} and not member["removed"]
             self._note_checks(server.name, view["health"])
+            self._note_writes(server.name, view["health"])
             self._history.contradictions += [Span(text, began, began) for text in contradictions(view)]
             self._history.denials += [Span(server.name, began, began)] * denies_writes(view)
         healthy = frozenset(name for name, count in online.items() if count > len(statuses) / 2)
@@ -269,6 +284,16 @@ class Monitor:
         if not polls or statuses != polls[-1].statuses:
             self._timeline.note(f"health: {statuses}")
         polls.append(Poll(began, time.time(), statuses))
+
+    def _note_writes(self, name, health):
+        effect, writes, failed = health.get("effect"), health.get("writes"), health.get("failed_writes") or {}
+        seconds = failed.get("since_seconds")
+        self.answers.append(Answer(time.time(), name, health["status"], effect, writes, seconds))
+        text = f"sidecar of {name} has the effect {effect}, and writes is {writes}"
+        text += f". They fail through {failed['through']}" if failed else ""
+        if text != self._about_writes.get(name):
+            self._timeline.note(f"{text} for {seconds:.0f} s" if failed else text)
+        self._about_writes[name] = text
 
     def _note_checks(self, name, health):
         checks = {(each["check"], each["peer"], "reports"): each for each in health["checks"]}

@@ -23,6 +23,7 @@ from tests.exam import (
     repairs,
     routine,
     unannounced,
+    write_states,
 )
 from tests.exam.patch_day import patch_day
 from tests.exam.rolling_restart import rolling_restart
@@ -62,6 +63,9 @@ def _any(fault):
 def _host_dead_and(disturbance):
     return Kind(incidents.host_dead_and(disturbance), needs="stays_at_risk")
 
+
+_SLOW_DISKS = "write_probe can_stay_active bolt_log"
+"""The delays of these steps are chosen for Vault with BoltDB."""
 
 STEPS = {
     "rolling-restart": Kind(rolling_restart, routine=True, needs="reads_api"),
@@ -235,6 +239,29 @@ STEPS = {
     "measured-failover": Kind(measured_writes.measured_failover, needs="write_probe"),
     "measured-disk-hang": Kind(measured_writes.measured_disk_hang, needs="write_probe samples_main_loop"),
     "measured-power-failure": Kind(measured_writes.measured_power_failure, needs="write_probe"),
+    "majority-of-other-ca": Kind(
+        write_states.majority_of_other_ca, needs="write_probe gossip_port three_voters"
+    ),
+    "two-outages": Kind(write_states.two_outages, stops=2, needs="write_probe keeps_dead_servers"),
+    "slow-writes": Kind(write_states.slow_writes, needs=_SLOW_DISKS),
+    "slower-writes": Kind(write_states.slower_writes, needs=_SLOW_DISKS),
+    "late-writes": Kind(write_states.late_writes, needs=_SLOW_DISKS),
+    "late-writes-no-reports": Kind(write_states.late_writes_without_reports, needs=_SLOW_DISKS),
+    "late-writes-two-probes": Kind(write_states.late_writes_two_probes, needs=f"{_SLOW_DISKS} five_or_more"),
+    "successor-takes-over": Kind(write_states.successor_takes_over, needs="write_probe has_audit_log"),
+    "only-sidecar-on-follower": Kind(
+        write_states.only_sidecar_on_follower, is_alone=True, needs="write_probe samples_main_loop"
+    ),
+    "sealed-beside-refused-token": Kind(
+        write_states.sealed_beside_refused_token, needs="write_probe has_seal unseal_keys keeps_dead_servers"
+    ),
+    "probes-rate-limited": Kind(
+        write_states.rate_limit, routine=True, stops=0, needs="write_probe has_seal newest"
+    ),
+    "follower-probe-fails": Kind(
+        write_states.follower_probe_fails, stops=0, needs="write_probe no_promotions"
+    ),
+    "standby-probes-fail": Kind(write_states.standby_probes_fail, stops=2, needs="write_probe has_seal"),
 }
 BASIC = (
     *(
