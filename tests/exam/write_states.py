@@ -340,7 +340,7 @@ def successor_takes_over(exam):
     watch.expect_pages("RaftLeaderUnresponsive")
     watch.expect("writes work", lambda each: each.writes and not _says_blocked(each), resumed + _LATE)
     watch.expect_durations()
-    blame = rf"(?:although|leader) {successor.name} is"
+    blame = rf"(?:although|leader) (?:{successor.name}|{re.escape(successor.host)}) is"
     texts = [watch.report(), *(str(each) for each in exam.history.heard if each.at > watch.began)]
     if found := re.search(f".*{blame}.*", "\n".join(texts)):
         exam.complain(f"a text blames the new leader: {found[0]}")
