@@ -105,7 +105,10 @@ class _Watch:
             else:
                 compare_seconds(exam, f"the counter of {server.name}", counted - (before or 0.0), true)
         compare_seconds(exam, "Grafana", exam.monitor.blocked_seconds(self._seconds()), true)
-        compare_seconds(exam, "the report", _blocked_in(self.report()), true)
+        report = self.report()
+        compare_seconds(exam, "the report", _blocked_in(report), true)
+        if pages_since(exam, self.began) and "Due to page" not in report:
+            exam.complain("a page has arrived, but the report has none that was due")
         for message in (each for each in exam.history.heard if each.at > self.began and not each.firing):
             found = re.search(r"Writes work again, after ([^.]+)\.", message.resolution)
             ended = [end - start for start, end in self.outages(_LATE) if end < message.at]
