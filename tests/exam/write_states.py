@@ -13,7 +13,7 @@ from lab.judges import judge
 from lab.judges.belief import OUTAGES
 from lab.judges.emergencies import failing_writes
 from lab.judges.history import Rule
-from lab.waiting import require, within
+from lab.waiting import PATIENCE, require, within
 from lab.writer import BLOCKED, WRITE_TIMEOUT
 from raft_exporter.health.history.write_periods import union
 from raft_exporter.runtime.errors import DemoError
@@ -414,6 +414,8 @@ def rate_limit(exam):
         _expect_yes(exam)
     if (watch.metric(server, re.escape(refusals)) or 0.0) < before + 5:
         exam.complain(f"{refusals} does not count the refused probes")
+    # The counter has no series while no probe can tell, and the pauses between refused probes double.
+    within(PATIENCE, lambda: all(watch.metric(each, _COUNTER) is not None for each in exam.cluster.servers))
     watch.until_resolved()
     watch.expect_pages()
     watch.expect("writes work", _says_working, watch.began)
