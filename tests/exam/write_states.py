@@ -93,8 +93,11 @@ class _Watch:
             self.expect("writes have failed since that start", is_dated, start + late, end - late)
             self.expect("writes work", _says_working, end + late, following)
 
-    def expect_durations(self, true=None):
-        """Compare the counters, Grafana, the report and the last messages with the blocked seconds."""
+    def expect_durations(self, true=None, *, is_proven=True):
+        """Compare the counters, Grafana, the report and the last messages with the blocked seconds.
+
+        Unless the outage ``is_proven``, the report may also say that writes may have been blocked.
+        """
         exam = self._exam
         if true is None:
             true = sum(end - start for start, end in self.outages())
@@ -106,7 +109,7 @@ class _Watch:
                 compare_seconds(exam, f"the counter of {server.name}", counted - (before or 0.0), true)
         compare_seconds(exam, "Grafana", exam.monitor.blocked_seconds(self._seconds()), true)
         report = self.report()
-        compare_seconds(exam, "the report", _blocked_in(report), true)
+        compare_seconds(exam, "the report", (_blocked_in if is_proven else _doubted_in)(report), true)
         if pages_since(exam, self.began) and "Due to page" not in report:
             exam.complain("a page has arrived, but the report has none that was due")
         for message in (each for each in exam.history.heard if each.at > self.began and not each.firing):
@@ -154,6 +157,11 @@ def _blocked_in(report):
         r"Writes were blocked for ([\d.hms]+)|For ([\d.hms]+) of that time, it is proven", report
     )
     return sum(seconds_in(whole or part) for whole, part in found)
+
+
+def _doubted_in(report):
+    """Return the seconds for which a report says that writes were blocked, or may have been."""
+    return sum(map(seconds_in, re.findall(r"Writes (?:were|may have been) blocked for ([\d.hms]+)", report)))
 
 
 def _refuse_restarts(exam, asked, working, until):
@@ -312,7 +320,7 @@ def late_writes_without_reports(exam):
     """Each sidecar knows only its own probe, so it can only suspect an outage."""
     with together(*(each.without_reports() for each in exam.cluster.sidecars.values())):
         time.sleep(judge.CATCH_UP)
-        _too_late(exam, {_UNKNOWN, *OUTAGES}, _has_doubts).expect_durations()
+        _too_late(exam, {_UNKNOWN, *OUTAGES}, _has_doubts).expect_durations(is_proven=False)
 
 
 def late_writes_two_probes(exam):
@@ -370,7 +378,7 @@ def only_sidecar_on_follower(exam):
             exam.until_healthy()
         watch.until_resolved()
         watch.expect_pages(_UNKNOWN)
-        watch.expect_durations()
+        watch.expect_durations(is_proven=False)
         cluster.repair()
     exam.monitor.scrape_all()
     exam.monitor.until_scraped()
