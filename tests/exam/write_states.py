@@ -262,7 +262,8 @@ def _slow_disks(exam, seconds):
             exam.until_healthy()
     finally:
         exam.writer.timeout = WRITE_TIMEOUT
-    if not seconds / 1.5 < took < seconds * 1.5:
+    # Writes that their clients have abandoned still queue up, so late writes have no upper limit.
+    if not seconds / 1.5 < took < (seconds * 1.5 if seconds < _CLIENT_TIMEOUT else inf):
         raise DemoError(f"expected writes of about {seconds:g} s, got {took:.1f} s")
 
 
