@@ -85,12 +85,11 @@ def _effect(alert):
     return (alert.severity == "critical") + (alert.name in OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
-def _is_of_stopped_sidecar(history, alert):
-    """A sidecar that stops beside a running server is a fault of its own, before or after another one."""
-    stopped = {
-        each.name for each in history.stopped_sidecars if each.overlaps(alert.began - LATE, alert.began)
-    }
-    return alert.name == "RaftExporterDown" and alert.member in stopped
+def _is_of_failed_sidecar(history, alert):
+    """A sidecar that stops or loses its token has a fault of its own, before or after another one."""
+    faults = {"RaftExporterDown": history.stopped_sidecars, "RaftTokenRefused": history.revoked_tokens}
+    failed = (each for each in faults.get(alert.name, ()) if each.overlaps(alert.began - LATE, alert.began))
+    return alert.member in {each.name for each in failed}
 
 
 def _takes_over(history, first, second):
@@ -109,7 +108,7 @@ def _repeats(history, first, second):
     if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
         return False
     if (first.name, second.name) == _TOKEN_EXPIRES or any(
-        _is_of_stopped_sidecar(history, each) for each in (first, second)
+        _is_of_failed_sidecar(history, each) for each in (first, second)
     ):
         return False
     if first.notified == second.notified and (_effect(first), first.name) <= (_effect(second), second.name):

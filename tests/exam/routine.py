@@ -6,7 +6,7 @@ import threading
 import time
 from contextlib import ExitStack, contextmanager, suppress
 
-from lab.faults import slow_entries
+from lab.faults import slow_entries, slow_links
 from lab.judges.history import Rule
 from lab.judges.judge import ALERT_DELAY, CATCH_UP, GRACE
 from lab.servers.openbao import AUDIT_LOG
@@ -20,6 +20,7 @@ from tests.exam.examination import names
 _LARGE = 50_000
 """Bytes of a large value. Nomad allows 64 KiB."""
 _IMPORT_SECONDS = 40
+_DISTANT_FOR = 300
 
 
 def restart_by_hand(exam):
@@ -31,6 +32,14 @@ def restart_by_hand(exam):
             exam.stop(server, allowed=allowed)
             exam.start(server)
         exam.until_healthy()
+
+
+def distant_servers(exam):
+    """Each frame between the servers takes 150 ms, as between regions. Writes are slower, and still work."""
+    with slow_links(exam.cluster) as delay:
+        exam.say("each way takes 150 ms")
+        delay(0.15)
+        time.sleep(_DISTANT_FOR)
 
 
 def transfer(exam):

@@ -77,6 +77,7 @@ STEPS = {
     "sidecars-restart": Kind(unannounced.restart_sidecars, routine=True, stops=0),
     "instance-refresh": Kind(_follower(unannounced.refresh_instance), routine=True, stops=0, shrinks=True),
     "transfer": Kind(routine.transfer, routine=True, stops=0),
+    "distant-servers": Kind(routine.distant_servers, routine=True, stops=0, needs="write_probe"),
     "grow-and-shrink": Kind(routine.grow_and_shrink, routine=True, stops=0, shrinks=True),
     "replace-hosts": Kind(routine.replace_hosts, routine=True, stops=0),
     "wipe-and-rejoin": Kind(routine.wipe_and_rejoin, routine=True),

@@ -391,7 +391,7 @@ def sealed_beside_refused_token(exam):
     others = [each for each in cluster.servers if each is not last]
     exam.say("revoke the token of the sidecars, and restart all servers")
     with exam.away(last):
-        with token_revoked(cluster):
+        with token_revoked(cluster), recorded(exam.history.revoked_tokens, cluster.servers):
             with exam.away(*others):
                 for server in cluster.servers:
                     server.kill()
