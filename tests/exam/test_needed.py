@@ -169,7 +169,7 @@ def test_a_sidecar_that_stops_during_an_incident_may_have_its_own_ticket(stopped
     assert [each.rule for each in violations(record, 200)] == broken
 
 
-@pytest.mark.parametrize(("revoked", "broken"), [([Span("n1", 100, 170)], []), ([], [Rule.ONLY_ONCE])])
+@examples("revoked, broken", {"revoked": ([Span("n1", 100, 170)], []), "valid": ([], [Rule.ONLY_ONCE])})
 def test_a_token_that_is_revoked_during_an_incident_may_have_its_own_ticket(revoked, broken):
     alerts = [about("n1", OFFLINE, 80), about("n1", "RaftTokenRefused", 160)]
     record = history(routine=False, absences=DOWN, alerts=alerts, revoked_tokens=revoked)

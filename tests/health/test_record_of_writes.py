@@ -180,6 +180,15 @@ def test_a_sealed_server_does_not_prolong_an_outage_after_the_quorum_is_back():
     assert not sidecars["n1"].health.writes.is_measuring
 
 
+def test_an_outage_has_no_gap_when_its_sealed_servers_begin_to_receive_the_probes():
+    sidecars = ProbingSidecars()
+    sidecars.dead, sidecars.leader = {"n1", "n2", "n3"}, ""
+    sidecars.evidence = {node: [StatusLost(sealed=True)] for node in sidecars.stories}
+    sidecars.run(10).evidence = {node: [] for node in sidecars.stories}
+    sidecars.dead = set()
+    assert reported(sidecars.run(5)) == [14.5]
+
+
 def test_a_rate_limit_blocks_nothing():
     sidecars = ProbingSidecars().all_probes(CANT_TELL).run(10)
     assert (states(sidecars), blocked_seconds(sidecars)) == ({GOOD}, 0)

@@ -91,7 +91,7 @@ class WriteRecord:
         doubted_since = min(writes.inference.doubted_since, inf if blocked_since is None else blocked_since)
         write_periods.take_back(self.inferred, doubted_since + offset)
         self._add_inferred(before, writes, gap=writes.at - before.at + paused_for)
-        if period := self._probed_period(writes, blocked_since):
+        if period := self._probed_period(before, writes, blocked_since):
             write_periods.add_probed(self.measured, period.in_unix_time(offset))
         starts = [since for since in (blocked_since, writes.probes.interrupted_since) if since is not None]
         if starts:
@@ -109,7 +109,9 @@ class WriteRecord:
         last = self.inferred.pop() if continues else WritePeriod(wall, wall, proof.work)
         self.inferred.append(WritePeriod(last.start, max(last.end, proof.end + offset), proof.work))
 
-    def _probed_period(self, writes: Writes, blocked_since: float | None) -> Measurement | None:
+    def _probed_period(
+        self, before: Writes, writes: Writes, blocked_since: float | None
+    ) -> Measurement | None:
         """Return the present period of working or blocked writes, by the probes. None if they can't tell.
 
         Probes that have waited for 2 s show a pause if writes were quick just before, as when a leader
@@ -125,17 +127,27 @@ class WriteRecord:
         if probes.suspected_since is not None and not writes.inference.is_alone and writes.work is None:
             return None  # only this sidecar's server may fail
         if blocked_since is not None:
-            # If no server receives the probes, they show the start, but only the inference shows the end.
-            until = None if probes.can_tell else writes.inference.blocked_until
-            return Measurement(
-                blocked_since, writes.at if until is None else max(until, blocked_since), False
-            )
+            return _blocked_period(before, writes, blocked_since)
         if probes.interrupted_since is not None:
             is_pause = probes.interrupted_since - self.quick_at < INTERVAL + SLOW_AFTER
             return Measurement(probes.interrupted_since, writes.at, work=False) if is_pause else None
         if probes.worked is None or probes.worked[1] < self._failed_at:
             return None
         return Measurement(max(probes.worked[0], self._failed_at), probes.worked[1], work=True)
+
+
+def _blocked_period(before: Writes, writes: Writes, since: float) -> Measurement:
+    """Return the period for which the probes show an outage. ``before`` is the previous entry.
+
+    While no server receives the probes, as when all are sealed, only the inference can show the end of the
+    outage, and its proof is some seconds old. When a server receives them again, the period closes that gap.
+    """
+    proven_until, proven_before = writes.inference.blocked_until, before.inference.blocked_until
+    if not writes.probes.can_tell and proven_until is not None:
+        return Measurement(since, max(since, proven_until), work=False)
+    if not before.probes.can_tell and proven_before is not None:
+        return Measurement(min(since, proven_before), writes.at, work=False)
+    return Measurement(since, writes.at, work=False)
 
 
 def _proof(writes: Writes) -> Measurement | None:
