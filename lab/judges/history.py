@@ -142,6 +142,8 @@ class History:
     """When a sidecar was restarted without its database."""
     stopped_sidecars: list[Span] = field(default_factory=list)
     """The times in which a sidecar was stopped as a further fault."""
+    unnoticed_repairs: list[Span] = field(default_factory=list)
+    """The first seconds of working writes after an outage, if a known limit keeps them from the sidecars."""
     revoked_tokens: list[Span] = field(default_factory=list)
     """The times in which a sidecar's token was revoked as a further fault."""
     maintenances: list[Span] = field(default_factory=list)

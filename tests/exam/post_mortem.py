@@ -48,6 +48,7 @@ def mistakes(report, history):
             write
             for write in history.writes
             if began + _ROUNDING < write.began and write.ended < ended - _ROUNDING
+            if not any(each.overlaps(write.began, write.ended) for each in history.unnoticed_repairs)
         ]
         working = {write.name for write in writes if write.acknowledged}
         # Writes count as blocked if they fail through most servers.

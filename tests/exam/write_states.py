@@ -12,7 +12,7 @@ from lab.faults import probes_rate_limited, slow_disk, together, token_revoked
 from lab.judges import judge
 from lab.judges.belief import OUTAGES
 from lab.judges.emergencies import failing_writes
-from lab.judges.history import Rule
+from lab.judges.history import Rule, Span
 from lab.waiting import PATIENCE, require, within
 from lab.writer import BLOCKED, WRITE_TIMEOUT
 from raft_exporter.health.history.write_periods import union
@@ -389,9 +389,10 @@ def sealed_beside_refused_token(exam):
     """All servers return sealed, and refuse the token. The quorum returns, but one server stays sealed."""
     cluster, watch, last = exam.cluster, _Watch(exam), exam.follower()
     others = [each for each in cluster.servers if each is not last]
+    members = *cluster.servers, *cluster.bystanders
     exam.say("revoke the token of the sidecars, and restart all servers")
     with exam.away(last):
-        with token_revoked(cluster), recorded(exam.history.revoked_tokens, cluster.servers):
+        with token_revoked(cluster), recorded(exam.history.revoked_tokens, members):
             with exam.away(*others):
                 for server in cluster.servers:
                     server.kill()
@@ -402,6 +403,8 @@ def sealed_beside_refused_token(exam):
                 cluster.unseal(others)
                 require("a write", lambda: exam.history.wait_for_write(time.time() - 1)[0])
             resumed = time.time()
+            # A known wrong report: without a token, no probe can tell, and ``no_leader`` ends late.
+            exam.history.unnoticed_repairs.append(Span("", resumed - 1, resumed + _LATE))
             time.sleep(90)
             watch.expect("writes work", lambda each: each.writes is not False, resumed + _LATE)
         exam.say(f"give the sidecars a new token, and unseal {last.name}")

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from raft_exporter.health.alerts.prometheus_series import ExportedAlerts
 from raft_exporter.health.alerts.witness import Witness
+from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
@@ -258,7 +259,9 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
     sidecars, gauge = Sidecars(), ExportedAlerts()
     sidecars.dead = {"n3"}
-    gauge.update(sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, others=set())
+    gauge.update(
+        sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, writes=WriteRecord(), others=set()
+    )
     assert len(gauge.series) == published
 
 
