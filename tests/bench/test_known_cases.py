@@ -139,6 +139,9 @@ KNOWN = {
     980156: [Invariant.TOO_HOPEFUL],
     1080225: [Invariant.TOO_HOPEFUL],
     1030565: [Invariant.UNTRUE_MESSAGE],
+    980249: [Invariant.WRONG_START],
+    980318: [Invariant.WRONG_START],
+    1060274: [Invariant.WRONG_START],
 }
 """These wrong messages need three faults or more. docs/development/measurements.md lists them."""
 
