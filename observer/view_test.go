@@ -150,6 +150,10 @@ func TestWatchWithoutAReaderDelaysNothingAndKeepsTheLatest(t *testing.T) {
 
 func TestViewDoesNotWaitForAHungMainLoop(t *testing.T) {
 	node := newCluster(t, 1)[0]
+	// A new leader first stores an empty entry. If the store hung at that entry, Apply would never return.
+	if err := node.raft.Barrier(deadline).Error(); err != nil {
+		t.Fatal(err)
+	}
 	defer node.store.hold()()
 	node.raft.Apply(nil, 0)
 	o := observe(t, node.raft, node.config("unix:/nowhere/s"), nil)
