@@ -7,6 +7,7 @@ speak for the cluster, and whether they are enough to show an outage.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from statistics import median
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -17,6 +18,8 @@ from raft_exporter.cluster.states import NEVER
 
 _QUICK: Final = 1.0
 """Seconds within which a write counts as quick. Between distant regions, a write needs up to 0.7 s."""
+_QUICK_AT_LEADER: Final = 0.5
+"""The same limit for a write that is sent directly to the leader. Between distant regions, it needs 0.3 s."""
 
 
 class ProbedWrites(Struct, frozen=True):
@@ -50,6 +53,10 @@ class ProbedWrites(Struct, frozen=True):
     """
     quick_at: float = NEVER
     """The latest quick success among the probes that work at present. ``NEVER`` if all of them were slow."""
+    latency: float | None = None
+    """The seconds that a write takes through the median voter. None if no probe has measured that."""
+    are_slow: bool = False
+    """Even the fastest probe is not quick. One slow server, or one distant follower, does not cause that."""
 
     @property
     def fail(self) -> bool:
@@ -62,8 +69,8 @@ class ProbedWrites(Struct, frozen=True):
         return self.worked is not None and self.interrupted_since is None
 
     @property
-    def are_slow(self) -> bool:
-        """Whether the probes have results, and these are not those of a cluster that writes quickly."""
+    def lack_quick_write(self) -> bool:
+        """Whether the probes have results, but show an interruption, or no write within a second."""
         return self.interrupted_since is not None or (self.worked is not None and self.quick_at == NEVER)
 
 
@@ -86,6 +93,17 @@ class VoterProbe(NamedTuple):
         """Return the probe that had this state at the time ``at``."""
         worked_at = None if state.worked is None else at - state.worked
         return cls(state, at - state.lasted, worked_at, leads, is_out)
+
+    @property
+    def latency(self) -> float | None:
+        """The seconds of the last write, or of a slow one that still waits. None if the probe has failed.
+
+        It is also None in the report of a sidecar before version 0.9.0.
+        """
+        state = self.state
+        if state.is_only_slow:
+            return max(state.lasted, state.took or 0.0)
+        return state.took if state.result is WriteResult.WORKED else None
 
 
 def counted(
@@ -117,6 +135,9 @@ def counted(
     unexplained = [probe for probe in failing if not probe.is_out]
     is_suspected = bool(unexplained and silent) and not working and failing_since is None
     successes = [(probe.worked_at or probe.since, probe.state.took or 0.0) for probe in working]
+    timed = [probe for probe in (*working, *troubled) if probe.latency is not None]
+    latencies = [probe.latency or 0.0 for probe in timed]
+    limit = _QUICK_AT_LEADER if any(probe.leads for probe in timed) else _QUICK
     return ProbedWrites(
         is_on=True,
         can_tell=bool(working or troubled),
@@ -127,6 +148,8 @@ def counted(
         is_leaderless=count.is_leaderless,
         worked=(min(probe.since for probe in working), max(successes)[0]) if working else None,
         quick_at=max((at for at, took in successes if took <= _QUICK), default=NEVER),
+        latency=median(latencies) if latencies else None,
+        are_slow=min(latencies, default=0.0) > limit,
     )
 
 

@@ -16,11 +16,11 @@ from raft_exporter.health.history.probed_writes import ProbedWrites
 
 
 class WriteState(StrEnum):
-    """What a client gets that writes through most servers."""
+    """What happens to a write that a client sends. The state applies to most servers, not to each one."""
 
     GOOD = "good"
     SLOW = "slow"
-    """Writes work, but none within a second."""
+    """Writes work, but even the fastest write probe is slow."""
     BLOCKED = "blocked"
     """Writes fail, or take over 5 s."""
     UNKNOWN = "unknown"
@@ -77,8 +77,10 @@ class Writes(Struct, frozen=True, kw_only=True):
             state = WriteState.BLOCKED
         elif inference.work is None or probes.suspected_since is not None:
             state = WriteState.UNKNOWN
+        elif has_just_failed and probes.lack_quick_write:
+            state = WriteState.UNKNOWN
         elif probes.are_slow:
-            state = WriteState.UNKNOWN if has_just_failed else WriteState.SLOW
+            state = WriteState.SLOW
         else:
             state = WriteState.GOOD
         return cls(at=at, state=state, probes=probes, inference=inference)
@@ -89,8 +91,16 @@ class Writes(Struct, frozen=True, kw_only=True):
         return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
 
     @property
+    def latency(self) -> float | None:
+        """The seconds that a write takes at present. None unless writes work, and a probe measures them."""
+        return self.probes.latency if self.work else None
+
+    @property
     def are_suspected_blocked(self) -> bool:
-        """Whether this sidecar sees an outage that only Prometheus can confirm, with the other sidecars."""
+        """Whether this sidecar sees an outage, but lacks the reports that would confirm it.
+
+        Prometheus then decides, because it also scrapes the other sidecars.
+        """
         if self.inference.is_alone:
             return self.inference.suspects_outage
         return self.probes.suspected_since is not None
