@@ -403,6 +403,7 @@ class Sidecar:
             token_ends_in=self._node.token_ends_in,
             advice=self._advice(),
             server_dir=self._node.server_dir or self._data.server_dir,
+            data_dir=self._data.configured,
             data_owner=self._data.owner,
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,

@@ -10,7 +10,7 @@ import logging
 import os
 import pwd
 import stat
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from typing import Final
@@ -52,6 +52,8 @@ class DataDirectory:
         self.free: int | None = None
         self.sizes: Mapping[str, int] = {}
         self.server_dir = self.owner = ""
+        self.configured = os.path.abspath(path) if path else ""
+        """``path`` as an absolute path. Empty if it is not set."""
         self._path = path
         self._reported = reported
         self._problem = ""
@@ -100,6 +102,11 @@ class DataDirectory:
         self._problem = problem
 
 
+def raft_paths(data_dir: str, parts: Iterable[str] = _PARTS) -> list[str]:
+    """Return each path at which some system keeps one of the ``parts`` of its Raft data. Most are missing."""
+    return [f"{data_dir}/{folder}/{name}" for folder in _FOLDERS for part in parts for name in _PARTS[part]]
+
+
 def _raft_folder(path: str) -> tuple[str, str]:
     """Return the directory with the folder ``raft``, and the owner of that folder."""
     for directory in (path, f"{path}/server"):
@@ -131,9 +138,9 @@ def _sizes(path: str) -> dict[str, int]:
     A part is omitted if one of its directories can't be read.
     """
     sizes = {}
-    for part, names in _PARTS.items():
+    for part in _PARTS:
         with suppress(OSError):
-            found = [_size(f"{path}/{folder}/{name}") for folder in _FOLDERS for name in names]
+            found = map(_size, raft_paths(path, [part]))
             if measured := [each for each in found if each is not None]:
                 sizes[part] = sum(measured)
     return sizes

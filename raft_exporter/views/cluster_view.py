@@ -70,6 +70,8 @@ class NodeView(Struct, frozen=True):
     """False if the sidecar has the members only from its own settings, or from its database."""
     data_owner: str | None = None
     """The name or number of the user who owns the folder ``raft``, if the sidecar can see it."""
+    data_dir: str | None = None
+    """The setting ``node.data_dir``, even if the sidecar may not enter that directory."""
 
 
 class QuorumView(Struct, frozen=True):
@@ -394,6 +396,7 @@ def cluster_view(
         node=replace(
             node_view(state, now, system),
             server_dir=checks.sidecar.server_dir or None,
+            data_dir=checks.sidecar.data_dir or None,
             data_owner=checks.sidecar.data_owner or None,
             auto_unseal=checks.sidecar.auto_unseal,
         ),

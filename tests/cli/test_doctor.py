@@ -1,5 +1,6 @@
 """The command ``doctor``, and the table of systems in the documentation."""
 
+import os
 import re
 import socket
 import time
@@ -119,6 +120,15 @@ N1_IS_DOWN = replace(
 
 def test_it_does_not_send_the_reader_to_itself(requests_mock, monkeypatch):
     assert beside(requests_mock, monkeypatch, N1_IS_DOWN)[2] == "  Start n1. Then read the output below."
+
+
+@pytest.mark.parametrize("field", ["server_dir", "data_dir"])
+def test_it_measures_rafts_files_even_if_the_sidecar_may_not(requests_mock, monkeypatch, tmp_path, field):
+    monkeypatch.setattr("raft_exporter.cli.doctor._log_elsewhere", lambda *_, **__: [])
+    (tmp_path / "vault.db").write_bytes(os.urandom(2**20))
+    health = replace(OFFLINE, checks=(replace(offline_check("n1"), check="disk_full_soon"),))
+    lines = beside(requests_mock, monkeypatch, health, **{field: str(tmp_path)})
+    assert "Raft's files use 1 MiB (vault.db 1 MiB)" in " ".join(lines)
 
 
 def test_beside_a_removed_server_it_shows_what_another_sidecar_reports(requests_mock, monkeypatch):

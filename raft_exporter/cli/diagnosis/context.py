@@ -72,7 +72,7 @@ def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterCon
         context = context._replace(
             members=view.members,
             address=host_of(address),
-            data_dir=view.node.server_dir or "",
+            data_dir=view.node.server_dir or view.node.data_dir or "",
             own_names=_own_names(view) if is_beside_server else frozenset(),
         )
         if context.health.status == UNKNOWN and _is_outside(view):

@@ -9,7 +9,7 @@ from typing import Final
 
 from rich.console import RenderableType
 
-from raft_exporter.cli.diagnosis import host_state, sections
+from raft_exporter.cli.diagnosis import disk_use, host_state, sections
 from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
@@ -48,6 +48,8 @@ class Diagnosis:
         self._had_problem = bool(past or health.ending)
         self._of_host: list[Change] = []
         self._disk_faults: list[str] = []
+        self._checks = [each.check for each in present]
+        self._disk_use: list[str] = []
         self._pressure: list[str] = []
         self._unread = ["the event log"] if context.events is None else []
         self.service = HostService("")
@@ -68,11 +70,12 @@ class Diagnosis:
         with ThreadPoolExecutor() as pool:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)
             disk = pool.submit(host_state.disk_faults, service, self._context.data_dir)
+            use = pool.submit(disk_use.what_fills, self._context.data_dir, self._checks)
             if with_journal and self.log is None and service.in_journal:
                 self.log = journal_log(service.in_journal, self._since)
         self._of_host += changes.result()
         self._unread += host.unread
-        self._disk_faults = disk.result()
+        self._disk_faults, self._disk_use = disk.result(), use.result()
 
     @property
     def has_problem(self) -> bool:
@@ -83,7 +86,7 @@ class Diagnosis:
     def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
         """Return the first part of the output: the problems, and what is unusual about this host."""
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
-        state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._pressure))
+        state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._disk_use, *self._pressure))
         return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
     def changes(self, *, is_brief: bool) -> list[RenderableType]:

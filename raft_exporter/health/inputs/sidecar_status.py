@@ -60,6 +60,8 @@ class SidecarStatus(Struct, frozen=True):
     """
     server_dir: str = ""
     """The directory that contains the node's folder ``raft``. Empty if it is unknown."""
+    data_dir: str = ""
+    """The setting ``node.data_dir``, as an absolute path. Empty if it is not set."""
     data_owner: str = ""
     """The user who owns the node's folder ``raft``. Empty if that is unknown."""
     profile: Profile = GO_SERVICE
