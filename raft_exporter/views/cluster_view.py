@@ -332,6 +332,11 @@ class HealthView(Struct, frozen=True):
     """
     failed_writes: FailedWrites | None = None
     """Since when the write probes fail, and through which servers. Null if they prove no failure."""
+    write_latency_seconds: float | None = None
+    """How long a write takes at present: the median of the voters' latest write probes.
+
+    Null unless writes work, and a write probe measures them.
+    """
 
 
 class ClusterView(Struct, frozen=True):
@@ -513,6 +518,7 @@ def _health_view(
         alone=verdict.alone,
         suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
         failed_writes=failed_writes(state, health, verdict),
+        write_latency_seconds=verdict.writes.latency,
     )
 
 
