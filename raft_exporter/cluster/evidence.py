@@ -594,6 +594,17 @@ class WriteProbeState(Struct, frozen=True):
         return self.result is WriteResult.FAILED and not self.is_only_slow
 
 
+class StepTimes(Struct, frozen=True):
+    """How long the steps of a write took at one node, in the last minute. None: that was not measured."""
+
+    store: float | None = None
+    """The mean seconds of a write to the log store."""
+    busy: float | None = None
+    """The share of time for which the busier one of Raft's two threads worked."""
+    to_leader: float | None = None
+    """The mean seconds of a round trip to the leader's sidecar. The server's own load does not affect it."""
+
+
 ASSESSMENT_KEYS: Final = {
     "abstains": "blind",
     "cant_tell": "unsure",
@@ -689,6 +700,8 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
 
     None if the probe is off, or if that sidecar is too old to have a write probe.
     """
+    step_times: StepTimes | None = None
+    """How long the steps of a write take at the reporter's node. None if its version does not report that."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -73,11 +73,10 @@ class Writes(Struct, frozen=True, kw_only=True):
         ``has_just_failed`` is whether the probes have lately measured an outage. Slow successes then prove no
         repair. For example, if writes take about 5 s, a few of them are in time now and then.
         """
+        may_fail_again = has_just_failed and probes.lack_quick_write
         if probes.fail or inference.work is False:
             state = WriteState.BLOCKED
-        elif inference.work is None or probes.suspected_since is not None:
-            state = WriteState.UNKNOWN
-        elif has_just_failed and probes.lack_quick_write:
+        elif inference.work is None or probes.suspected_since is not None or may_fail_again:
             state = WriteState.UNKNOWN
         elif probes.are_slow:
             state = WriteState.SLOW

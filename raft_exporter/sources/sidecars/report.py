@@ -204,6 +204,13 @@ class _WriteProbe(
     took: _Age | None = None
 
 
+class _StepTimes(Struct, rename={"store": "store_seconds", "to_leader": "to_leader_seconds"}):
+    # The fields must have the same names as in StepTimes, because the two are converted by name.
+    store: _Age | None = None
+    busy: _Age | None = None
+    to_leader: _Age | None = None
+
+
 class _Assessment(
     Struct,
     rename=ASSESSMENT_KEYS
@@ -261,6 +268,8 @@ class _Assessment(
     departed: _Ids = []
     write_probe: _WriteProbe | None = None
     """The state of the sidecar's write probe. Sidecars before version 0.8.0 do not send it."""
+    step_times: _StepTimes | None = None
+    """Where the time of a write goes at the sidecar's node. Sidecars before version 0.9.0 do not send it."""
 
 
 class _Seat(Struct):
@@ -501,6 +510,7 @@ def _encode_assessment(assessment: Assessment, reporter: str) -> _Assessment:
         waiting=list(assessment.waiting[:MAX_ENTRIES]),
         departed=[peer for peer in assessment.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
         write_probe=_WriteProbe(**asdict(assessment.write_probe)) if assessment.write_probe else None,
+        step_times=_StepTimes(**asdict(assessment.step_times)) if assessment.step_times else None,
         at_risk=[peer for peer in assessment.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 
