@@ -13,6 +13,10 @@ sidecars whose API port is closed or whose token is rejected, or a different out
 quarter of these clusters have a single sidecar. A write that takes more than 5 s has failed. Without the
 write probe, no sidecar can see slow disks, so no page is due for them.
 
+With ``--firewalls``, a seed stands for a lasting firewall for the Raft port: on one host, for outgoing or
+incoming connections or both, on two hosts at once, or for one link in one direction. One of five voters can
+be dead too. Each title must then name the hosts of the firewalls, and no title or step may blame another one.
+
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
 

@@ -56,10 +56,11 @@ class Mode(NamedTuple):
 
     write_faults: bool = False
     twice: bool = False
+    firewalls: bool = False
 
     def faults(self, seed: int) -> list[Fault]:
         """Return the scenario of a seed."""
-        return scenario(seed, write_faults=self.write_faults)
+        return scenario(seed, write_faults=self.write_faults, firewalls=self.firewalls)
 
     def violations(self, seed: int, faults: Sequence[Fault], until: float) -> list[Violation]:
         """Simulate these faults, and return all broken invariants."""
@@ -236,6 +237,7 @@ def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
 @click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
 @click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
 @click.option("--write-faults", is_flag=True, help="Slow disks, failing or single sidecars, second outages.")
+@click.option("--firewalls", is_flag=True, help="Lasting firewalls on one or two hosts, or for one link.")
 @click.option("--twice", is_flag=True, help="Play each incident twice, and only compare the two plays.")
 def main(
     *,
@@ -249,6 +251,8 @@ def main(
 ) -> None:
     """Run simulations and print what breaks an invariant."""
     mode = Mode(**flags)
+    if mode.write_faults and mode.firewalls:
+        raise click.UsageError("--write-faults and --firewalls: expected only one of them")
     if again is not None:
         replay(again, numbers, mode)
         return

@@ -16,6 +16,7 @@ from bench.simulation.repairs import false_repairs
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import NOTICED, Effect, Heard, first_messages, too_hopeful, untrue
+from lab.judges.blame import wrong_blame
 from lab.judges.durations import wrong_lengths
 
 WRITES_FAIL: Final = 30.0
@@ -58,6 +59,10 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
             *(
                 Violation(Invariant.WRONG_LENGTH, f"at {message.at:.0f} s: {message} But {why}")
                 for message, why in wrong_lengths(heard, list(effects.outages), setup.delay)
+            ),
+            *(
+                Violation(Invariant.WRONG_BLAME, f"at {message.at:.0f} s, {why}: {message}")
+                for message, why in wrong_blame(heard, world.script.blockades)
             ),
             *false_repairs(world, heard, effects.blocked, setup.delay),
             *needless_notifications(seen, heard, setup),

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
+from lab.judges.blame import Blockade
 from lab.judges.history import RESTART_TIME
 
 _START: Final = 4.0
@@ -65,6 +66,7 @@ class FaultKind(StrEnum):
     API_CLOSED = "API port closed"
     TOKEN_REFUSED = "sidecar's token rejected"
     ONLY_SIDECAR = "the only node with a sidecar"
+    LASTING_FIREWALL = "lasting firewall"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -267,7 +269,21 @@ def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
             _add_setting(script, fault)
         else:
             _add_circumstance(script, fault)
+    script.blockades = _blockades(faults, script.nodes)
     return script
+
+
+def _blockades(faults: Sequence[Fault], voters: Sequence[str]) -> list[Blockade]:
+    """Return the hosts that a notification about lasting firewalls must name, and those that it must not."""
+    firewalls = [each for each in faults if each.kind is FaultKind.LASTING_FIREWALL]
+    if not firewalls:
+        return []
+    at_fault = {node for each in firewalls for node in each.nodes[: 2 if len(each.nodes) == 2 else 1]}
+    failed = {node for each in faults if each.kind in _FAILURES for node in each.nodes}
+    healthy = set(voters) - at_fault - failed
+    if len(healthy) == 1 and len(firewalls) == len(firewalls[0].directions) == 2:
+        return []  # no link works, so any two of the three hosts can have the firewalls
+    return [Blockade("firewall", *firewalls[0].span, frozenset(at_fault), frozenset(healthy))]
 
 
 def end_of(faults: Sequence[Fault]) -> float:
@@ -294,7 +310,7 @@ def _fault(rng: random.Random, nodes: Sequence[str], victim: str, earliest: floa
 
 def _add_circumstance(script: Script, fault: Fault) -> None:
     match fault.kind:
-        case FaultKind.FIREWALL:
+        case FaultKind.FIREWALL | FaultKind.LASTING_FIREWALL:
             host, *others = fault.nodes
             ways = [
                 (host, other)[:: 1 if way == "out" else -1] for other in others for way in fault.directions

@@ -9,6 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from bench.shared.simulator.script import NODES, Service
+from bench.simulation.firewall_scenarios import firewall_scenario
 from bench.simulation.random_faults import (
     INTERRUPTIONS,
     LONG_INCIDENT,
@@ -36,8 +37,10 @@ _NOTIFIED: Final = 105.0
 _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE_VOTERS, ())
 
 
-def scenario(seed: int, *, write_faults: bool = False) -> list[Fault]:
-    """Return the faults and the settings of a simulation. ``write_faults`` chooses the other family."""
+def scenario(seed: int, *, write_faults: bool = False, firewalls: bool = False) -> list[Fault]:
+    """Return the faults and the settings of a simulation. Each option chooses another family."""
+    if firewalls:
+        return firewall_scenario(seed)
     if write_faults:
         return write_scenario(seed)
     has_probe = random.Random(f"write probe {seed}").random() < _WRITE_PROBE

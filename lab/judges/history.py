@@ -6,6 +6,7 @@ from enum import StrEnum
 from math import inf
 
 from lab.judges.belief import Heard
+from lab.judges.blame import Blockade
 from lab.timeline import Span
 from lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
 
@@ -21,6 +22,7 @@ class Rule(StrEnum):
     ONLY_ONCE = "One cause notifies once"
     NOT_AFTER_THE_REPAIR = "Nothing new after the repair"
     NO_FALSE_REPORT = "No false report"
+    RIGHT_BLAME = "The server at fault is named, and no other"
     TEXTS_AGREE = "No text contradicts the evidence"
     FAULT_IS_NAMED = "The fault is named"
     NO_SILENT_OUTAGE = "No silent outage"
@@ -138,6 +140,8 @@ class History:
     """The times in which two followers could not reach each other, and so could not elect each other."""
     unreachable: list[Span] = field(default_factory=list)
     """The times in which one other server could not connect to a server. A ticket may name it."""
+    blockades: list[Blockade] = field(default_factory=list)
+    """The times in which firewalls broke links, with the hosts that are at fault."""
     lost_stores: list[Span] = field(default_factory=list)
     """When a sidecar was restarted without its database."""
     stopped_sidecars: list[Span] = field(default_factory=list)

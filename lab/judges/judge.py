@@ -5,6 +5,7 @@ from itertools import groupby
 from math import inf
 
 from lab.judges.belief import too_hopeful, untrue
+from lab.judges.blame import wrong_blame
 from lab.judges.counting import CHURN, COUNTING, FLAPPING, FLAPS, MEMORY, flaps_until
 from lab.judges.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, failing_writes, page_needed_from
 from lab.judges.history import Rule
@@ -48,6 +49,7 @@ def violations(history, now):
         *_false_pages(history, now),
         *_needless_notifications(history, now),
         *_false_reports(history, now),
+        *_wrong_blame(history),
         *_false_texts(history),
         *(Violation(Rule.FAULT_IS_NAMED, each.began, each.name) for each in history.unnamed),
         *_silent_outages(history, now),
@@ -169,6 +171,12 @@ def _false_reports(history, now):
         yield Violation(
             Rule.NO_FALSE_REPORT, time, f"most sidecars report {name} as failed in {step}, but it works"
         )
+
+
+def _wrong_blame(history):
+    for message, why in wrong_blame(history.heard, history.blockades):
+        text = f"in {history.step_at(message.at).name}, {why}: {message}"
+        yield Violation(Rule.RIGHT_BLAME, message.at, text)
 
 
 def _false_texts(history):

@@ -32,6 +32,7 @@ class Invariant(StrEnum):
     NO_PAGE = "no page fires while writes fail, or while the next failure would stop them"
     FALSE_OK = "a sidecar says ok at such a time"
     NEEDLESS = "a notification needs no action, or blames a healthy member"
+    WRONG_BLAME = "a notification omits the host of a firewall, or names another one"
     SECOND_NOTIFICATION = "one cause notifies twice"
     LATE_NOTIFICATION = "a first notification comes after the repair"
     TOO_HOPEFUL = "the last messages at the pager are better than the truth"

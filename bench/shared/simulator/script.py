@@ -10,6 +10,7 @@ from enum import IntEnum, StrEnum
 from typing import Final, NamedTuple
 
 from bench.shared.simulator.spans import Span
+from lab.judges.blame import Blockade
 
 NODES: Final = ("n1", "n2", "n3", "n4", "n5")
 PAIRS: Final = tuple(itertools.permutations(NODES, 2))
@@ -106,6 +107,8 @@ class Script:
     non_voters: tuple[str, ...] = ()
     """The members that get the log, but neither vote nor count for a majority."""
     firewalls: list[Firewall] = field(default_factory=list)
+    blockades: list[Blockade] = field(default_factory=list)
+    """The hosts that are at fault for the lasting ones of these firewalls."""
     without_reports: set[str] = field(default_factory=set)
     """The nodes whose sidecars fetch no reports."""
     writes: bool = False
