@@ -163,8 +163,9 @@ def missing_series(released, present):
     shared = {None, *map(_problem_by_chance, present)}
     # Each version can have been scraped at another moment. A problem that has ended has no text.
     present = present | {series.replace(",raft_text", "") for series in present}
-    # A step that has become longer continues in raft_more.
-    present |= {series.replace(",raft_more", "") for series in present}
+    # A long step continues in raft_more. Only one version may have been scraped during such a step.
+    released = {series.replace(",raft_more", "") for series in released}
+    present = {series.replace(",raft_more", "") for series in present}
     by_chance = {_OF_MOMENT.sub("", series) for series in present if _problem_by_chance(series)}
     return {
         series

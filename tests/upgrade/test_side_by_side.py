@@ -1,5 +1,6 @@
 """Each release runs beside the same real nodes as this version. A program must miss nothing."""
 
+import json
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from functools import partial
@@ -108,6 +109,13 @@ def raise_and_clear_a_check(versions, cluster):
         until("n3 has caught up", lambda v=version: v.run("health", "--url", v.url)[0] == 0, PATIENCE)
 
 
+def is_logged_as_at_risk(version):
+    """Return whether the latest event about ``quorum_at_risk`` is its beginning."""
+    lines = version.run("events", "--json", "--limit", "1000", "--url", version.url)[1].splitlines()
+    events = [each for each in map(json.loads, lines) if each.get("check") == "quorum_at_risk"]
+    return bool(events) and events[-1]["kind"] == "check_raised"
+
+
 def test_a_program_for_a_release_works_with_this_version(sources, home):
     releases, present, cluster = started(sources, home, reports=True)
     versions = [*releases.values(), present]
@@ -118,12 +126,15 @@ def test_a_program_for_a_release_works_with_this_version(sources, home):
     until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 1")
     differences += compare("n3 is dead", releases, present)
 
-    for version in versions:
-        words = ("override", "set", "n3", "ignore", "--reason", "r", "--author", "ann", "--url", version.url)
-        assert version.run(*words)[0] == 0
+    # The lost quorum must replace this problem. Otherwise, an event has ``replaced_by`` only by chance.
+    for version in (each for each in versions if each.package.name != "0.1.0-1"):
+        until("the quorum is at risk", partial(is_logged_as_at_risk, version), PATIENCE)
     cluster.nodes["n2"].kill()
     until_all(versions, "n1 raft_peer_judged_state{peer=n2,state=offline} 1")
     until_all(versions, "n1 raft_health_check{check=quorum_lost} 1")
+    for version in versions:
+        words = ("override", "set", "n3", "ignore", "--reason", "r", "--author", "ann", "--url", version.url)
+        assert version.run(*words)[0] == 0
     differences += compare("no quorum, and an override", releases, present)
 
     assert not differences, "\n".join(differences)
