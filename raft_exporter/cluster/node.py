@@ -102,6 +102,8 @@ class Node:
     elections_total: int = 0
     timers: dict[Timer, tuple[int, float]] = field(default_factory=dict)
     """The number of samples of each timer, and their sum."""
+    timed_at: float = NEVER
+    """When a source last reported a timer, even one without new samples."""
     _latest: dict[Timer, tuple[float, float]] = field(default_factory=dict)
     """The time and the mean of the latest samples of each timer."""
     _known_role: Role = Role.UNKNOWN
@@ -164,6 +166,7 @@ class Node:
 
     def add_timer(self, timed: Timed, now: float) -> None:
         """Add the samples of a timer."""
+        self.timed_at = now
         if timed.count:
             count, total = self.timers.get(timed.timer, (0, 0.0))
             self.timers[timed.timer] = count + timed.count, total + timed.total

@@ -23,6 +23,7 @@ from raft_exporter.cluster.evidence import (
     Sign,
     StatusLost,
     TelemetryHeard,
+    Timed,
     WriteResult,
 )
 from raft_exporter.cluster.state import ClusterState
@@ -402,10 +403,11 @@ class NodeSources:
     def _take_from_api(self, evidence: Evidence) -> None:
         if self._up(OBSERVER):
             return
-        if isinstance(evidence, TelemetryHeard) and self._telemetry.heard_at > NEVER:
+        if isinstance(evidence, TelemetryHeard | Timed) and self._telemetry.heard_at > NEVER:
             # ``TelemetryHeard`` means that all heartbeats up to this moment have been reported. But this
             # record comes from the API's metrics, which give no evidence of heartbeats. If the real telemetry
             # had stopped, the record would make the members look silent. So drop it.
+            # The timers are the same as those in the telemetry, and must not be counted twice.
             return
         if isinstance(evidence, NodeStatus) and evidence.role is Role.UNKNOWN:
             # Some APIs do not report the role. Telemetry may show it.

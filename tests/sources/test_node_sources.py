@@ -9,7 +9,7 @@ import pytest
 from aiohttp import ClientSession
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import MainLoopWorked, Role, TelemetryHeard
+from raft_exporter.cluster.evidence import MainLoopWorked, Role, TelemetryHeard, Timed, Timer
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
@@ -291,6 +291,17 @@ def test_metrics_of_the_api_do_not_count_as_telemetry_with_heartbeats():
     sources._take_from_api(TelemetryHeard(2.0))
     sources._take_from_api(MainLoopWorked(2.0))
     assert taken == [TelemetryHeard(1.0), MainLoopWorked(2.0)]
+
+
+def test_a_commit_that_both_the_api_and_the_telemetry_report_counts_once():
+    state = ClusterState(Thresholds.of(H), (), 0.0)
+    sources = NodeSources(state, lambda evidence: state.take(evidence, 0.0), lambda: 0.0, lambda: None)
+    sources._take_from_api(Timed(Timer.COMMIT, 2, 0.5))
+    sources._telemetry.heard(0.0)
+    sources._telemetry.timed({Timer.COMMIT: (1, 0.25)})
+    sources._telemetry.update(0.0)
+    sources._take_from_api(Timed(Timer.COMMIT, 1, 0.25))
+    assert state.node.timers == {Timer.COMMIT: (3, 0.75)}
 
 
 @pytest.mark.parametrize(

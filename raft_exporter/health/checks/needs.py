@@ -12,6 +12,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import CheckInput, Finding, Need
@@ -66,10 +67,15 @@ def _commits(inputs: CheckInput) -> bool:
     return has_commits(inputs, Finding()) or not _leads(inputs)
 
 
+def reports_timers(node: Node, now: float) -> bool:
+    """Return whether Raft's timers still arrive, in the node's telemetry or in its in-memory metrics."""
+    return now - max(node.telemetry_at, node.timed_at) < _RECENT
+
+
 def _timers(inputs: CheckInput) -> bool:
     """Return whether a source delivers the commit times. Only the leader's sidecar needs them."""
     node = inputs.state.node
-    heard = Timer.COMMIT in node.timers or inputs.now - node.telemetry_at < _RECENT
+    heard = has_timers(inputs, Finding()) if Timer.COMMIT in node.timers else reports_timers(node, inputs.now)
     return heard or not _leads(inputs)
 
 
@@ -111,10 +117,8 @@ def has_commits(inputs: CheckInput, _: Finding) -> bool:
 
 
 def has_timers(inputs: CheckInput, _: Finding) -> bool:
-    """Return whether a source that reports the duration of commits is up: the telemetry or the observer."""
-    return inputs.now - inputs.state.node.telemetry_at < _RECENT or bool(
-        inputs.state.inputs.up.get("observer")
-    )
+    """Return whether a source that reports the duration of commits is up."""
+    return reports_timers(inputs.state.node, inputs.now) or bool(inputs.state.inputs.up.get("observer"))
 
 
 def has_disk(inputs: CheckInput, _: Finding) -> bool:
@@ -150,7 +154,13 @@ COMMITS: Final = Need(
     _commits,
     _DESCRIBE,
 )
-COMMIT_TIMES: Final = Need("commit_times", "how long commits take", "use the telemetry of the node", _timers)
+COMMIT_TIMES: Final = Need(
+    "commit_times",
+    "how long commits take",
+    "give the sidecar a token that can read the metrics of the server, or use its telemetry",
+    _timers,
+    without_api="use the telemetry of the node",
+)
 REQUESTS: Final = Need(
     "requests",
     "whether the leader serves requests",

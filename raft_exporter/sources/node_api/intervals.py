@@ -1,8 +1,10 @@
-"""Evidence for the main loop from the metrics that go-metrics always keeps in memory.
+"""Evidence of the main loop, and Raft's timers, from the metrics that go-metrics always keeps in memory.
 
 The APIs of Vault, OpenBao, Consul and Nomad return these metrics as JSON, even if the server has no telemetry
 setting. An answer covers the last complete interval of ten seconds. So a hung main loop is detected after 10
 to 20 seconds.
+
+An interval has the count and the sum of each timer, but not its samples. So it has no percentiles.
 """
 
 from __future__ import annotations
@@ -15,13 +17,14 @@ import msgspec
 from msgspec import Struct
 from msgspec.json import Decoder
 
-from raft_exporter.cluster.evidence import Evidence, MainLoopWorked, TelemetryHeard
+from raft_exporter.cluster.evidence import Evidence, MainLoopWorked, TelemetryHeard, Timed, Timer
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.node_api.adapter import OPTIONAL_SHARE
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.throttle import PATIENT
+from raft_exporter.sources.telemetry import timers
 from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
 
 _SECONDS: Final = 10.0
@@ -50,6 +53,7 @@ _TAKEOVER: Final = 5.0
 class _Sample(Struct, frozen=True, rename="pascal"):
     name: str
     count: int
+    sum: float | None = None
     labels: dict[str, str] | None = None
 
 
@@ -80,6 +84,21 @@ class _Interval(Struct, frozen=True, rename="pascal"):
         """
         sent = (sample.count for sample in self.samples or () if "raft.replication.heartbeat" in sample.name)
         return sum(sent) >= _HEARTBEATS and not any(self.signs)
+
+    @property
+    def timed(self) -> list[Timed]:
+        """The samples of Raft's timers in this interval.
+
+        An interval with Raft metrics but without a commit has a commit timer with the count 0. That shows the
+        difference between an idle node and one that reports no timers.
+        """
+        of_raft = [
+            (each.name, each.count, each.sum)
+            for each in self.samples or ()
+            if "raft." in each.name and each.sum is not None
+        ]
+        totals = {Timer.COMMIT: (0, 0.0)} | timers.in_interval(of_raft) if of_raft else {}
+        return [Timed(timer, count, total) for timer, (count, total) in totals.items()]
 
 
 _INTERVAL: Final = Decoder(_Interval)
@@ -140,7 +159,7 @@ class Intervals:
         self._retry, self._timeouts = _RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
-        """Request the last 10 s of metrics if that is due, and return their evidence of the main loop.
+        """Request the last 10 s of metrics if that is due, and return their evidence.
 
         The result is empty if there is no new interval, or if the request fails. A busy server can take
         longer than one poll to answer, and a later poll then uses that answer.
@@ -184,7 +203,7 @@ class Intervals:
         # previous request, which still got the previous interval, nor less than 10 s after that interval.
         self._ended_at = min(max(before, self._ended_at + _SECONDS), now)
         self._main_loop.add(interval.signs, self._ended_at)
-        return self._evidence(interval, now - self._ended_at)
+        return [*self._of_main_loop(interval, now - self._ended_at), *interval.timed]
 
     def _pause(self, now: float, failure: _Failure) -> None:
         """Decide when to repeat a request that has failed."""
@@ -196,7 +215,7 @@ class Intervals:
             self._due = now + self._retry
             self._retry = min(2 * self._retry, _LONGEST_RETRY) if failure is _Failure.LOGGED else _RETRY
 
-    def _evidence(self, interval: _Interval, age: float) -> list[Evidence]:
+    def _of_main_loop(self, interval: _Interval, age: float) -> list[Evidence]:
         hung_before, self._had_hung_leader = self._had_hung_leader, interval.has_hung_leader
         if self._main_loop.at == NEVER:
             if not (hung_before and interval.has_hung_leader):

@@ -1,4 +1,7 @@
-"""Finds the timers of hashicorp/raft that the sidecar exports, in statsd packets and Prometheus responses."""
+"""Finds the timers of hashicorp/raft that the sidecar exports.
+
+They arrive in statsd packets, in Prometheus responses, or in the server's in-memory metrics.
+"""
 
 from __future__ import annotations
 
@@ -40,9 +43,12 @@ _P99: Final = re.compile(
     + _NAMES.replace(rb"\.", b"_")
     + rb')\{[^}\n]{0,512}quantile="0\.99"[^}\n]{0,512}\}[ \t]([0-9.eE+-]{1,32})(?=[ \t\r\n])'
 )
+_IN_MEMORY: Final = re.compile(rf"(?<![^.])raft\.({_NAMES.decode()})\Z")
 _WINDOW: Final = 15.0
 """Seconds for which a sample counts toward the percentile, so that the next scrape includes it."""
 _BY_PROMETHEUS_NAME: Final = {name.replace(b".", b"_"): timer for name, timer in _TIMERS.items()}
+_LARGEST: Final = 2**53
+"""The limit for a count or a sum. A float can't hold larger whole numbers."""
 
 
 class Percentiles:
@@ -98,7 +104,16 @@ def in_response(body: bytes) -> Totals:
     return _add(
         (timer, int(found[name, b"count"]), found[name, b"sum"])
         for name, timer in _BY_PROMETHEUS_NAME.items()
-        if {(name, b"count"), (name, b"sum")} <= found.keys() and found[name, b"count"] < 2**53
+        if {(name, b"count"), (name, b"sum")} <= found.keys() and found[name, b"count"] < _LARGEST
+    )
+
+
+def in_interval(metrics: Iterable[tuple[str, int, float]]) -> Totals:
+    """Return the timers in an interval of the in-memory metrics, from each metric's name, count and sum."""
+    return _add(
+        (_TIMERS[found[1].encode()], count, total)
+        for name, count, total in metrics
+        if (found := _IN_MEMORY.search(name)) and 0 < count < _LARGEST and 0 <= total < _LARGEST
     )
 
 

@@ -1,8 +1,8 @@
-"""The evidence for the main loop in the metrics that the API always has."""
+"""The evidence for the main loop, and the timers, in the metrics that the API always has."""
 
 import pytest
 
-from raft_exporter.cluster.evidence import MainLoopWorked, TelemetryHeard
+from raft_exporter.cluster.evidence import MainLoopWorked, TelemetryHeard, Timed, Timer
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.intervals import Intervals
@@ -43,6 +43,46 @@ async def test_a_node_that_never_reports_its_main_loop_gives_no_evidence(counts)
     intervals = Intervals()
     for number in range(5):
         assert await asked(intervals, interval(number, **counts), 100 + 10 * number) == []
+
+
+async def timers_of(*samples):
+    """Return the timers that an interval with these metrics gives. Each has a name, a count and a sum."""
+    intervals = Intervals()
+    body = {"Samples": [{"Name": name, "Count": count, "Sum": total} for name, count, total in samples]}
+    assert await asked(intervals, body | {"Timestamp": "incomplete"}, 100) == []
+    found = await asked(intervals, body | {"Timestamp": "complete"}, 101)
+    assert await asked(intervals, body | {"Timestamp": "complete"}, 120) == []
+    return {each.timer: (each.count, each.total) for each in found if isinstance(each, Timed)}
+
+
+async def test_the_timers_of_each_complete_interval_count_once_and_in_seconds():
+    assert await timers_of(
+        ("vault.raft.commitTime", 6, 1500),
+        ("vault.raft.leader.dispatchLog", 5, 250.0),
+        ("vault.raft.rpc.appendEntries.storeLogs", 1, 250.0),
+        ("vault.raft.thread.main.saturation", 4, 0.5),
+        ("raft.thread.fsm.saturation", 2, 0),
+        ("vault.raft.leader.dispatchLogs", 9, 9),
+        ("vault.draft.commitTime", 9, 9),
+    ) == {
+        Timer.COMMIT: (6, 1.5),
+        Timer.STORE_LOGS: (6, 0.5),
+        Timer.MAIN_THREAD: (4, 0.5),
+        Timer.FSM_THREAD: (2, 0.0),
+    }
+
+
+async def test_an_idle_node_reports_no_commits_and_a_node_without_raft_metrics_reports_nothing():
+    assert await timers_of(("consul.raft.leader.lastContact", 8, 350.0)) == {Timer.COMMIT: (0, 0.0)}
+    assert await timers_of(("consul.runtime.gc_pause_ns", 8, 350.0)) == {}
+
+
+@pytest.mark.parametrize(("count", "total"), [(-1, 5), (0, 5), (1, -5), (1, 1e308), (2**63, 5), (1, None)])
+async def test_an_impossible_timer_is_ignored(count, total):
+    found = await timers_of(
+        ("nomad.raft.commitTime", count, total), ("nomad.raft.leader.dispatchLog", 1, 500)
+    )
+    assert found == {Timer.COMMIT: (0, 0.0), Timer.STORE_LOGS: (1, 0.5)}
 
 
 async def test_a_leader_that_hung_before_the_first_request_is_stalled_until_it_works():
