@@ -22,7 +22,8 @@ from raft_exporter.config.durations import format_duration
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
-from raft_exporter.health.checks.check import HealthCheck, Need, Severity
+from raft_exporter.health.checks.causes import of_failure
+from raft_exporter.health.checks.check import HealthCheck, Need, Severity, Subject
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.needs import (
     ADD_TELEMETRY,
@@ -34,7 +35,7 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
-from raft_exporter.health.inputs.signs import MEANINGS
+from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
@@ -122,6 +123,9 @@ _RESTORE_FILE = (
     "the sidecar needs this file at its next start: restore it, and let the sidecar's user read it. "
     "raft-exporter setup does that for the files that it has written"
 )
+_REPLACE_CERTIFICATE = (
+    "the server's certificate is not trusted: give it one that the other servers accept, and reload it"
+)
 _UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
@@ -139,7 +143,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_lone_loopback_voter(state),
             _source("observer", state, around),
             *api,
-            *write_probe_checks(around.write_probe, around.kind, state, now),
+            *write_probe_checks(around.write_probe, around.kind, state, now, api_fails=api_fails),
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
             _foreign_telemetry(around) or _source("telemetry", state, around),
@@ -242,7 +246,8 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     if state.inputs.up.get("node"):
         yield Check("API", True, "connected")
     elif "node" in around.sources:
-        yield Check("API", False, "no valid data", around.node_error or _rejected(state, "node"))
+        hint = _REPLACE_CERTIFICATE if _is_rejected_by_servers(state, around) else around.node_error
+        yield Check("API", False, "no valid data", hint or _rejected(state, "node"))
         # While the API is down, omit the advice about its fields and endpoints. That advice comes from the
         # API's last answer, and may be outdated.
         return
@@ -267,6 +272,19 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
         result = None if isinstance(hint, OptionalHint) else False
         # ``OptionalHint`` is a subclass of ``str``, which the JSON encoder accepts only as a plain ``str``.
         yield Check(endpoint, result, "not available", str(hint))
+
+
+def _is_rejected_by_servers(state: ClusterState, around: DiagnosticsInput) -> bool:
+    """Return whether a problem of the cluster blames this node's certificate.
+
+    The error of the API then misleads, because it advises a change of the sidecar's settings.
+    """
+    rejected = {cause.name for cause in of_failure(Failure.UNTRUSTED_CERTIFICATE)}
+    return any(
+        each.cause is not None and each.cause.name in rejected and state.node.id in each.members
+        for each in around.problems
+        if each.check.subject is not Subject.NODE
+    )
 
 
 def _had_observer(state: ClusterState) -> bool:

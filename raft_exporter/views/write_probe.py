@@ -27,17 +27,21 @@ _SHARED_KEY: Final = Check(
 
 
 def write_probe_checks(
-    probe: WriteProbe | None, system: str | None, state: ClusterState, now: float
+    probe: WriteProbe | None, system: str | None, state: ClusterState, now: float, *, api_fails: bool = False
 ) -> Iterator[Check]:
     """Yield the lines of ``doctor`` about the write probe. ``probe`` is None if the probe is off.
 
     If the probe is off, the check is a hint to turn it on, and appears only if ``system`` supports the probe.
+    ``api_fails`` is whether another line shows a fault of the API, such as a rejected token. A probe that is
+    refused then gets no advice of its own.
     """
     if probe is None:
         if system in HAS_WRITE_PROBE:
             yield Check(_NAME, None, NOT_USED, _TURN_ON)
     elif system not in HAS_WRITE_PROBE and (system is not None or state.inputs.up.get("observer")):
         yield Check(_NAME, False, NO_WRITE_PROBE, "remove node.api.write_probe, or --write-probe")
+    elif api_fails and probe.log.state(now).result is WriteResult.CANT_TELL:
+        yield Check(_NAME, None, "can't tell until the checks of the API pass")
     else:
         yield _result(probe, now)
         if probe.last and probe.last.shares_key and probe.last.result is WriteResult.WORKED:

@@ -19,9 +19,12 @@ from raft_exporter.cluster.evidence import (
     Sign,
 )
 from raft_exporter.health.checks import needs
-from raft_exporter.health.checks.leader import LEADER_STALLED
+from raft_exporter.health.checks.causes import BY_SIGN
+from raft_exporter.health.checks.leader import LEADER_STALLED, NO_LEADER
 from raft_exporter.health.checks.members import PEER_STALLED, TERM_TOO_HIGH
+from raft_exporter.health.checks.node import SOURCE_DOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.problems.problem import Problem
 from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check, TroubledServer
@@ -62,6 +65,17 @@ def test_a_server_that_was_found_but_is_not_usable_has_one_line():
 def test_a_server_that_is_not_usable_is_no_fault_if_the_members_are_known():
     found = checks(table("n1"), hints={"API": "set ca_file"})
     assert (found["API"].ok, found["API"].hint) == (None, "set ca_file")
+
+
+@pytest.mark.parametrize(
+    ("check", "member", "blames_server"),
+    [(NO_LEADER, "n1", True), (NO_LEADER, "n2", False), (SOURCE_DOWN, "n1", False)],
+)
+def test_a_certificate_that_the_servers_reject_is_not_blamed_on_the_ca_file(check, member, blames_server):
+    problem = Problem(check=check, cause=BY_SIGN[Sign.OTHER_CA], members=[member])
+    found = checks(table("n1", "n2"), sources=("node",), node_error="set ca_file", problems=[problem])
+    assert ("the other servers accept" in found["API"].hint) is blames_server
+    assert ("ca_file" in found["API"].hint) is not blames_server
 
 
 def test_a_missing_token_is_the_only_advice():

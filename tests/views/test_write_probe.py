@@ -43,6 +43,15 @@ def test_doctor_shows_the_latest_result_with_the_error_of_the_server(answer, now
     assert check.hint.startswith(answer.remedy)
 
 
+def test_only_a_refused_probe_leaves_the_advice_to_a_failed_check_of_the_api():
+    def line(answer):
+        (check,) = write_probe_checks(answered(answer), "vault", empty(), 75.0, api_fails=True)
+        return check.ok, check.hint
+
+    assert line(Answer(CANT_TELL, "status 403", "run setup --write-probe")) == (None, "")
+    assert line(Answer(FAILED, "status 500"))[0] is False
+
+
 def test_an_earlier_success_does_not_hide_a_probe_that_hangs():
     probe = answered(Answer(WORKED))
     probe.log.sent(5.0)

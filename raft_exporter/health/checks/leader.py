@@ -485,11 +485,12 @@ _CERTIFICATE_EXPIRED: Final = Cause(
 )
 _UNTRUSTED: Final = Cause(
     "untrusted",
-    "Try a write. If the servers have a new CA, add it to node.api.tls.ca_file on all hosts. Otherwise, run "
-    "raft-exporter doctor on {member}.",
+    "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. If it "
+    "works, add the new CA to node.api.tls.ca_file on all hosts.",
     "The sidecar does not trust the server's certificate, so no sidecar can see a leader. Writes may be "
     "blocked.",
 )
+_REJECTED_CERTIFICATES: Final = causes.of_failure(Failure.UNTRUSTED_CERTIFICATE)
 OWN_PROBE_FAILS: Final = Cause(
     "own_probe_fails",
     "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
@@ -527,10 +528,24 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
     if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
         return
-    finding = _why_blind(inputs.sidecar)
+    finding = _rejected_by_servers(inputs) or _why_blind(inputs.sidecar)._replace(
+        members=(state.node.id or "",)
+    )
     needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
-    yield finding._replace(raise_after=None if state.knows_members else wait, members=(state.node.id or "",))
+    yield finding._replace(raise_after=None if state.knows_members else wait)
+
+
+def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
+    """Return a finding if the servers seem to reject each other's certificates. Otherwise, None.
+
+    A certificate that a sidecar does not trust may only show that the sidecar's CA file is old. But if a
+    server with a trusted certificate has no leader, it can't work with the others either.
+    """
+    leaderless = [peer for peer, each in inputs.voter_input.credible.items() if each.assessment.leaderless]
+    has_witness = any(causes.observed(inputs, peer) is None for peer in leaderless)
+    finding = _with_sign(inputs) if has_witness and inputs.sidecar.profile.raft_uses_api_certificate else None
+    return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
 
 
 def _why_blind(sidecar: SidecarStatus) -> Finding:
@@ -577,7 +592,10 @@ WRITES_UNKNOWN: Final = HealthCheck(
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",
     condition=_writes_unknown,
-    causes=(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
+    causes=(
+        *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
+        *_REJECTED_CERTIFICATES,
+    ),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),
 )

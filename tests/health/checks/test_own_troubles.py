@@ -3,10 +3,12 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Outcome, Sign, StatusLost
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import Story, examples, fetched, leading, names_all, probe
+from tests.health.sidecars import Sidecars
 
 DAY = 86_400.0
 ALL = probe("n1"), probe("n2"), probe("n3")
@@ -82,3 +84,29 @@ def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for
     (page,) = [each for each in story.health.active if each.check.name == "writes_unknown"]
     page = worded(page, story.table, story.sidecar)
     assert ("does not trust" in page.title, "node.api.tls.ca_file" in page.step) == (True, True)
+
+
+def with_other_ca(system, untrusted):
+    """No server has a leader, and the sidecars on the ``untrusted`` hosts can't ask their servers."""
+    sidecars = Sidecars().configure(profile=profile_of(system))
+    sidecars.configure(*untrusted, api_sign=Sign.OTHER_CA, node_error="TLS", node_failure="tls").leader = ""
+    for node in untrusted:
+        sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
+    return sidecars.run(70)["n3"].health.exported.series["writes_unknown", ""].problem
+
+
+def test_the_page_is_about_the_servers_if_one_with_a_trusted_certificate_has_no_leader():
+    page = with_other_ca("consul", ("n2", "n3"))
+    assert page.title.startswith("Writes may be blocked. n2 and n3 have a certificate from another CA.")
+    assert ("Give n2" in page.step, "ca_file" in page.step) == (True, False)
+
+
+@examples(
+    "system, untrusted",
+    {
+        "no sidecar can ask": ("consul", ("n1", "n2", "n3")),
+        "Raft has other certificates": ("vault", ("n2", "n3")),
+    },
+)
+def test_without_that_evidence_a_write_decides_between_the_servers_and_the_sidecars(system, untrusted):
+    assert names_all(with_other_ca(system, untrusted).step, "Try a write", "give the servers", "ca_file")
