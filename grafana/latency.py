@@ -14,7 +14,7 @@ _NEEDS_WRITE_PROBE = "Needs the write probe (node.api.write_probe) on Vault, Ope
 def probes() -> tuple[Built, ...]:
     """Return the panels that need only the sidecars."""
     return (
-        *_write_latency(),
+        _write_latency(),
         *_latency(
             "Probe latency",
             "Round-trip time of the slowest kind of probe that each member answers: a Raft request, a TLS "
@@ -41,22 +41,21 @@ def heartbeats() -> tuple[Built, ...]:
     )
 
 
-def _write_latency() -> list[Built]:
-    buckets = f"rate({of('raft_write_probe_duration_seconds_bucket')}{RATE_INTERVAL})"
-    return [
-        panels.lines(
-            Words(
-                f"Write latency, {name}",
-                "Latency of the write probe through each server. Only writes that worked count, so an "
-                "outage is a gap.",
-                f"{_NEEDS_WRITE_PROBE} It is also empty while all writes fail.",
-            ),
-            Size(12, 8),
-            (each_node(f"histogram_quantile({quantile}, {buckets})"), _BY_NODE),
-            unit="s",
-        )
-        for name, quantile in _QUANTILES
-    ]
+def _write_latency() -> Built:
+    """Show the mean, because the buckets are too coarse: a percentile can be off by a factor of three."""
+    seconds = f"rate({of('raft_write_probe_duration_seconds_sum')}{RATE_INTERVAL})"
+    writes = f"rate({of('raft_write_probe_duration_seconds_count')}{RATE_INTERVAL})"
+    return panels.lines(
+        Words(
+            "Write latency",
+            "Mean latency of the write probe through each server. Only writes that worked count, so an "
+            "outage is a gap.",
+            f"{_NEEDS_WRITE_PROBE} It is also empty while all writes fail.",
+        ),
+        Size(24, 8),
+        (each_node(f"{seconds} / ({writes} > 0)"), _BY_NODE),
+        unit="s",
+    )
 
 
 def _failed_writes() -> Built:

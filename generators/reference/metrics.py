@@ -94,8 +94,9 @@ QUERIES: Final = {
         "  and raft_cluster_writes_blocked_seconds_total offset 15s\n"
         ")[30d:15s])"
     ),
-    "The 99th percentile of the write latency, in seconds. Needs the write probe.": (
-        "histogram_quantile(0.99, sum by (cluster, le) (rate(raft_write_probe_duration_seconds_bucket[5m])))"
+    "The mean write latency, in seconds. Needs the write probe.": (
+        "sum by (cluster) (rate(raft_write_probe_duration_seconds_sum[2m]))\n"
+        "/ sum by (cluster) (rate(raft_write_probe_duration_seconds_count[2m]) > 0)"
     ),
     "No further voter may fail, or no sidecar can tell.": (
         "group by (cluster) (raft_up) unless max by (cluster) (raft_cluster_failure_tolerance) >= 1"
@@ -155,6 +156,8 @@ def markdown() -> str:
         "  counts that time. [The dashboards](dashboards.md#availability) also work without the",
         "  [write probe](systems.md#the-write-probe).",
         "  On VictoriaMetrics, allow 200,000 points in a subquery.",
+        "- **Write latency:** only writes that worked count. Do not compute a percentile, because the",
+        "  buckets are too coarse for that.",
         "- **Failure tolerance:** the metric is NaN if the sidecars can't tell, as when most hosts are off.",
         "  A plain `< 1` does not match NaN, so the query lists each cluster that is not proven to be safe.",
         "",

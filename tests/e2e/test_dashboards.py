@@ -205,7 +205,7 @@ def test_every_query_returns_data_but_not_too_many_series(recording, server):
         *(("Raft / Cluster", "Members", ref) for ref in "GI"),
         ("Raft / Cluster", "Member details", "H"),
         ("Raft / Cluster", "Disk latency", "A"),
-        *(("Raft / Cluster", f"Write latency, {name}", "A") for name in ("median", "99th percentile")),
+        ("Raft / Cluster", "Write latency", "A"),
         ("Raft / Cluster", "Failed write probes", "A"),
         ("Raft / Cluster", "State of each member", "B"),
         ("Raft / Exporter", "Own health checks", "A"),

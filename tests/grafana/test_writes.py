@@ -230,22 +230,18 @@ def test_the_documented_availability_is_that_of_the_probe(ask, fault, seconds):
     assert [RANGE * (1 - each) for each in ask(query, series(fault))] == about(seconds)
 
 
-LATENCIES = {
-    f'raft_write_probe_duration_seconds_bucket{{cluster="a", job="raft", instance="n1", le="{le}"}}': values
-    for le, values in (("0.1", "0x120"), ("0.5", "0+1x120"), ("+Inf", "0+1x120"))
-}
 TARGET = {'raft_up{cluster="a", job="raft", instance="n1"}': "1x120"}
 
 
+def latencies(seconds, writes):
+    name = 'raft_write_probe_duration_seconds_{}{{cluster="a", job="raft", instance="n1"}}'
+    return TARGET | {name.format("sum"): seconds, name.format("count"): writes}
+
+
 @pytest.mark.parametrize(
-    ("query", "seconds"),
-    [
-        (documented("The 99th percentile"), 0.496),
-        (panel("Write latency, 99th percentile"), 0.496),
-        (panel("Write latency, median"), 0.3),
-    ],
-    ids=["documented", "99th percentile", "median"],
+    "query", [documented("The mean write latency"), panel("Write latency")], ids=["documented", "panel"]
 )
-def test_the_write_latency_needs_only_the_probe(ask, query, seconds):
-    assert ask(query, [TARGET | LATENCIES], 120) == [pytest.approx(seconds)]
+def test_the_write_latency_is_the_mean_and_needs_only_the_probe(ask, query):
+    assert ask(query, [latencies("0+9.2x120", "0+2x120")], 120) == [pytest.approx(4.6)]
+    assert ask(query, [latencies("9x120", "2x120")], 120) == []  # no write has worked
     assert ask(query, [TARGET], 120) == []  # the panel shows its hint

@@ -159,3 +159,10 @@ def test_failing_write_probes_are_no_good_news_before_a_check_has_found_the_caus
     page = show(view)[1].page
     expect(page.locator("main")).to_contain_text("Writes through most servers fail.")
     expect(page.locator("main")).not_to_contain_text("No problems")
+
+
+@pytest.mark.parametrize(("seconds", "shown"), [(0.0124, "12 ms"), (1.64, "1.6 s")])
+def test_the_card_of_the_writes_shows_their_latency(show, seconds, shown):
+    health = replace(HEALTHY.health, writes=True, write_latency_seconds=seconds)
+    page = show(replace(HEALTHY, health=health))[1].page
+    expect(page.locator("#commits")).to_contain_text(f"latency {shown}")

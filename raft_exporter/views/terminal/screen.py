@@ -27,7 +27,7 @@ from raft_exporter.views.terminal.members import (
 )
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.problems import EffectLine, problems
-from raft_exporter.views.times import duration, short_time
+from raft_exporter.views.times import duration, latency, short_time
 from raft_exporter.views.wording import index, leader_text, voters_and_tolerance
 from raft_exporter.views.wording import names as names_of
 
@@ -92,9 +92,8 @@ class _Layout:
         # The first line (``_head``) has the number of online voters, and usually comes before the problems.
         # If the sidecar only suspects an outage, too few other sidecars report for that number to be
         # reliable. The problems then come first.
-        parts: tuple[RenderableType, ...] = (
-            (*found, _head(view)) if view.health.suspected else (_head(view), *found)
-        )
+        first = _head(view, in_terminal=options.is_terminal)
+        parts: tuple[RenderableType, ...] = (*found, first) if view.health.suspected else (first, *found)
         head: list[RenderableType] = [effect, *parts, Text()]
         if not screen.details:
             self._members = self._lines(*head, short_table(view, width), *member_notes(view, names_of(view)))
@@ -190,7 +189,7 @@ def _quorum_style(quorum: QuorumView) -> str:
     return "bold" if tolerance is None else "bold green" if tolerance > 0 else "bold yellow"
 
 
-def _head(view: ClusterView) -> Text:
+def _head(view: ClusterView, *, in_terminal: bool) -> Text:
     node = view.node
     # Write "role unknown", because a bare "unknown" could be mistaken for the node's state.
     role = "role unknown" if node.role is Role.UNKNOWN else node.role
@@ -203,6 +202,9 @@ def _head(view: ClusterView) -> Text:
         f"\n{online}, ",
         (tolerance, _quorum_style(view.quorum)),
     )
+    # Only in a terminal, because a script can take the end of this line as the failure tolerance.
+    if in_terminal and (seconds := view.health.write_latency_seconds) is not None:
+        head.append(f", write latency {latency(seconds)}")
     if node.id is not None and view.members and not any(member.own for member in view.members):
         head.append("\nthis node was removed from the cluster", "bold red")
     if node.isolated and not view.health.unknown.startswith(ONLY_API):

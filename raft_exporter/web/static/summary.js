@@ -1,7 +1,7 @@
 // The cards: writes, failure tolerance and leader.
 
 import { byId, setAttribute, setText } from "./dom.js";
-import { duration, nameOf, shortNameOf, time, tolerance, voters } from "./words.js";
+import { duration, latency, nameOf, shortNameOf, time, tolerance, voters } from "./words.js";
 
 /** By the state of the leader. In all other states, the page does not know whether it works. */
 const LEVELS = { online: "good", stalled: "bad", offline: "bad" };
@@ -34,7 +34,13 @@ export function drawSummary({ node, quorum, members, health }) {
   const [writes, writesLevel] = failed && health.writes === null ? ["failing", "bad"] : WRITES[health.writes];
   setText(byId("writes"), writes);
   setAttribute(byId("writes"), "data-level", writesLevel);
-  setText(byId("commits"), failed ? failedSince(failed) : health.writes ? commitRate(node.commit_index) : "");
+  setText(byId("commits"), failed ? failedSince(failed) : health.writes ? workingWrites(health, node) : "");
+}
+
+/** Return the latency and the rate of the writes, as far as they are known. */
+function workingWrites({ write_latency_seconds: seconds }, node) {
+  const took = seconds === null ? "" : `latency ${latency(seconds)}`;
+  return [took, commitRate(node.commit_index)].filter(Boolean).join(", ");
 }
 
 /** Return what the write probes prove. */

@@ -20,6 +20,12 @@ export function duration(seconds) {
   return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
 }
 
+/** Format the time of one request, for example 4 ms or 1.6 s. */
+export function latency(seconds) {
+  const milliseconds = Math.max(Math.round(seconds * 1000), 1);
+  return milliseconds < 1000 ? `${milliseconds} ms` : `${seconds.toFixed(1)} s`;
+}
+
 /** Format a duration without fractions of a second. */
 export const wholeDuration = (seconds) => (seconds < 60 ? `${Math.round(seconds)}s` : duration(seconds));
 
