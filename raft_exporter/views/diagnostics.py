@@ -43,6 +43,7 @@ from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
+from raft_exporter.views.timers import timer_checks
 from raft_exporter.views.times import duration
 from raft_exporter.views.write_probe import write_probe_checks
 
@@ -147,6 +148,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
             _foreign_telemetry(around) or _source("telemetry", state, around),
+            *timer_checks(state, now),
             *_members(state, around, now),
             *_different_settings(state, around, now),
             *network_checks(state, now),
