@@ -95,6 +95,8 @@ class Sign(StrEnum):
     """The member follows a leader, but its clients' requests do not reach that leader."""
     DISK_WAS_FULL = "disk_was_full"
     """The member's disk has space again, but its server has neither stored an entry nor restarted since."""
+    TOKEN_REFUSED = "token_refused"  # noqa: S105
+    """The member's server rejects its sidecar's token or login."""
 
 
 class ObservationKind(StrEnum):

@@ -30,7 +30,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 
@@ -478,6 +478,11 @@ _TOKEN_REFUSED: Final = Cause(
     "fix node.api.login.",
     "The sidecar's token is rejected, so no sidecar can see a leader. Writes may be blocked.",
 )
+_REFUSED_BY_ALL: Final = Cause(
+    REFUSED_BY_ALL.name,
+    f"Try a write. {REFUSED_BY_ALL.step}",
+    "All servers reject the sidecars' token, so no sidecar can see a leader. Writes may be blocked.",
+)
 _CERTIFICATE_EXPIRED: Final = Cause(
     "sidecar_certificate_expired",
     "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
@@ -528,9 +533,7 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
     if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
         return
-    finding = _rejected_by_servers(inputs) or _why_blind(inputs.sidecar)._replace(
-        members=(state.node.id or "",)
-    )
+    finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
     needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
     yield finding._replace(raise_after=None if state.knows_members else wait)
@@ -548,8 +551,9 @@ def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
     return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
 
 
-def _why_blind(sidecar: SidecarStatus) -> Finding:
+def _why_blind(inputs: CheckInput) -> Finding:
     """Return a finding with the reason why this sidecar can't see a leader through its node's API."""
+    sidecar = inputs.sidecar
     if sidecar.node_failure == "sealed":
         return Finding(cause=ALL_SEALED)
     if sidecar.has_not_joined:
@@ -559,7 +563,8 @@ def _why_blind(sidecar: SidecarStatus) -> Finding:
     if sidecar.api_sign is Sign.OTHER_CA:
         return Finding(cause=_UNTRUSTED)
     if sidecar.refused_token:
-        return Finding(cause=_TOKEN_REFUSED, detail=sidecar.refused_token)
+        cause = _REFUSED_BY_ALL if all_refuse_token(inputs) else _TOKEN_REFUSED
+        return Finding(cause=cause, detail=sidecar.refused_token)
     return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
 
 
@@ -594,7 +599,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     condition=_writes_unknown,
     causes=(
         *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
-        *_REJECTED_CERTIFICATES,
+        *(_REFUSED_BY_ALL, *_REJECTED_CERTIFICATES),
     ),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),

@@ -335,8 +335,30 @@ def _may_lack_tokens(inputs: CheckInput) -> bool:
     return any(voter.peer == own and voter.absence == Absence.CATCHING_UP for voter in reported)
 
 
+REFUSED_BY_ALL: Final = Cause(
+    "refused_by_all",
+    "Check whether a snapshot was restored: that replaces all tokens, so the servers and their clients may "
+    "need new ones too. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), "
+    "or fix node.api.login.",
+    "All servers reject the sidecars' token.",
+)
+
+
+def all_refuse_token(inputs: CheckInput) -> bool:
+    """Return whether the cluster has several voters, and each one that runs rejects its sidecar's token.
+
+    That has one cause, such as a restored snapshot or an expired token, and is no fault of any host.
+    """
+    running = [peer for peer in inputs.voters if inputs.state.members[peer].detected.state not in DOWN]
+    return len(running) > 1 and all((peer, Sign.TOKEN_REFUSED) in inputs.signs for peer in running)
+
+
 def _token_refused(inputs: CheckInput) -> Iterator[Finding]:
-    if inputs.sidecar.refused_token and not _may_lack_tokens(inputs):
+    if not inputs.sidecar.refused_token or _may_lack_tokens(inputs):
+        return
+    if all_refuse_token(inputs):
+        yield Finding(cause=REFUSED_BY_ALL, detail=f"{inputs.sidecar.refused_token}{_token_file(inputs)}")
+    else:
         cluster = "" if inputs.state.knows_members else inputs.state.node.opinion.cluster_id
         other = f" If it works on other servers, this one may be in a separate cluster: {cluster}."
         yield Finding(detail=f"{inputs.sidecar.refused_token}{_token_file(inputs)}{other if cluster else ''}")
@@ -352,6 +374,7 @@ TOKEN_REFUSED: Final = HealthCheck(
     step="On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token), or "
     "fix node.api.login.",
     condition=_token_refused,
+    causes=(REFUSED_BY_ALL,),
     subject=Subject.NODE,
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),

@@ -41,6 +41,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
     of_node = (
         sidecar.api_sign,
         Sign.NOT_JOINED if sidecar.has_not_joined else None,
+        Sign.TOKEN_REFUSED if sidecar.refused_token else None,
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS
         if _ignores_probes(voter_input) and not _lacks_entries(voter_input, trends)

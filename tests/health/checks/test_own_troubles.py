@@ -110,3 +110,29 @@ def test_the_page_is_about_the_servers_if_one_with_a_trusted_certificate_has_no_
 )
 def test_without_that_evidence_a_write_decides_between_the_servers_and_the_sidecars(system, untrusted):
     assert names_all(with_other_ca(system, untrusted).step, "Try a write", "give the servers", "ca_file")
+
+
+@examples(
+    "refusing, dead, title",
+    {
+        "all": (("n1", "n2", "n3"), set(), "All servers reject the sidecars' token."),
+        "all that run": (("n1", "n2"), {"n3"}, "All servers reject the sidecars' token."),
+        "two of three": (("n1", "n2"), set(), "n1 rejects its sidecar's token."),
+    },
+)
+def test_a_token_that_all_servers_refuse_is_not_the_fault_of_one_host(refusing, dead, title):
+    sidecars = Sidecars().configure(*refusing, refused_token="It is invalid.")
+    sidecars.dead = dead
+    ticket = sidecars.run(62)["n2"].health.ledger.open["token_refused", "n1"]
+    assert ticket.title == title
+    assert ("snapshot was restored" in ticket.step) is title.startswith("All")
+
+
+def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():
+    sidecars = Sidecars().configure(refused_token="It is invalid.")
+    for node, story in sidecars.stories.items():
+        sidecars.status[node], story.table.inputs.up["node"] = None, False
+    page = sidecars.run(70)["n1"].health.exported.series["writes_unknown", ""].problem
+    assert names_all(
+        f"{page.title} {page.step}", "All servers reject", "Try a write", "snapshot was restored"
+    )
