@@ -33,7 +33,12 @@ from raft_exporter.health.alerts.witness import Witness, witness_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import CheckInput, HealthCheck, Need
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER, RECURRING
-from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_UNREACHABLE, REPLICATION_STALLED
+from raft_exporter.health.checks.members import (
+    COMMIT_STALLED,
+    FOLLOWER_LAGGING,
+    PEER_UNREACHABLE,
+    REPLICATION_STALLED,
+)
 from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
@@ -212,7 +217,7 @@ class HealthChecks:
 
     def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
         """Return the problems that the sidecars agree on, with their texts and whether they are muted."""
-        return notices_of(state, self.sidecar, verdict, self.absences, now)
+        return notices_of(state, self.sidecar, verdict, self.absences, now, followers=self._trends.followers)
 
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
         """Return the cluster's status in one word, the effect of its problems, and why it may be unknown."""
@@ -230,6 +235,7 @@ class HealthChecks:
             now,
             failed_checks=failed,
             was_well=self._was_well,
+            briefly_behind=self._trends.followers.briefly_behind(),
             has_unproven_leader=has_ended_page or self._trends.elections.has_unproven_leader,
         )
 
@@ -305,6 +311,7 @@ class HealthChecks:
         return MemberFaults(
             absent=self.findings.absent,
             without_entries=members(REPLICATION_STALLED),
+            lagging=members(FOLLOWER_LAGGING),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
             raft_uses_api_certificate=self.sidecar.profile.raft_uses_api_certificate,

@@ -1,9 +1,11 @@
 """Faults of servers that keep running. A health check or ``doctor`` must show each."""
 
+import re
 import time
 from functools import partial
 
-from lab.faults import failing_snapshots, firewall, raft_ports_cut, slow_entries
+from lab.faults import failing_snapshots, firewall, raft_ports_cut, slow_disk, slow_entries
+from lab.judges import judge
 from lab.timeline import Span
 from lab.waiting import require, within
 from lab.writer import importing
@@ -41,6 +43,22 @@ def follower_lags(exam):
         ):
             _raises(exam, f"the link to {server.name} is slow", "follower_lagging", server, 240)
         cluster.until_healthy()
+
+
+def voter_stays_slow(exam):
+    """Each fsync of a follower takes 1.5 s. It stays some seconds behind, and so does not count."""
+    server, began = exam.follower(), time.time()
+    with exam.away(server):
+        with slow_disk(server, 1.5):
+            _raises(exam, f"the disk of {server.name} is slow", "follower_lagging", server, 120)
+            for host, *command in ((exam.cluster.leader(), "status"), (server, "doctor", "--no-log")):
+                text = " ".join(exam.command(host, *command).stdout.split())
+                if "Healthy" in text or not re.search(rf"{server.name} is lagging.* \d+ s behind", text):
+                    exam.complain(f"{command[0]} on {host.name} does not name {server.name} and its lag")
+        exam.until_healthy()
+    sent = [each.name for each in judge.new_notifications(exam.history, began)]
+    if sent != ["RaftFollowerLagging"]:
+        exam.complain(f"expected only RaftFollowerLagging, got {sent}")
 
 
 def term_runs_away(exam):

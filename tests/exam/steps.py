@@ -119,6 +119,7 @@ STEPS = {
     "entries-lost": Kind(_follower(faults.lose_entries)),
     "all-entries-lost": Kind(faults.lose_all_entries, needs="one_line reports_raft_stats"),
     "follower-lags": Kind(degraded.follower_lags, stops=0, needs="one_line"),
+    "voter-stays-slow": Kind(degraded.voter_stays_slow, stops=0, needs=_SLOW_DISKS),
     "term-runs-away": Kind(degraded.term_runs_away, stops=0, needs="one_line lacks_pre_vote"),
     "api-hangs": Kind(_leader(faults.hang_api)),
     "follower-disk-hangs": Kind(_follower(faults.hang_disk), needs="samples_main_loop"),

@@ -101,19 +101,28 @@ def status_of(
     *,
     failed_checks: Collection[str],
     was_well: bool,
+    briefly_behind: Collection[str],
     has_unproven_leader: bool,
 ) -> HealthStatus:
     """Return the status of the cluster.
 
     ``failed_checks`` are the checks with an internal error. ``was_well`` is whether the sidecar saw the
     cluster without a critical problem before the pending ones began. ``has_unproven_leader`` is whether the
-    leader is too new to prove that an outage is over.
+    leader is too new to prove that an outage is over. ``briefly_behind`` are the members whose lag is too
+    short to be a problem.
     """
     severities = _severities(sidecar, notices)
     about_leader = Doubt(_UNPROVEN_LEADER) if has_unproven_leader else None
     about_writes = next(_doubts_about_writes(state, sidecar, verdict, notices, now), about_leader)
     others = _other_doubts(
-        state, sidecar, verdict, notices, now, failed_checks=failed_checks, was_well=was_well
+        state,
+        sidecar,
+        verdict,
+        notices,
+        now,
+        failed_checks=failed_checks,
+        was_well=was_well,
+        briefly_behind=briefly_behind,
     )
     doubt = about_writes or next(others, None)
     if verdict.writes.work is False or Severity.CRITICAL in severities:
@@ -250,6 +259,7 @@ def _other_doubts(
     *,
     failed_checks: Collection[str],
     was_well: bool,
+    briefly_behind: Collection[str],
 ) -> Iterator[Doubt]:
     """Yield the reasons, other than about writes, why the sidecar can't call the cluster ``ok``."""
     if failed_checks:
@@ -265,7 +275,7 @@ def _other_doubts(
         yield Doubt(JUST_WOKEN)
     yield from _missing_sidecars(state, verdict)
     if not (verdict.problems or (verdict.pending and was_well)):
-        yield from _unexplained_risks(state, verdict, now)
+        yield from _unexplained_risks(state, verdict, briefly_behind, now)
     if not (verdict.problems or verdict.pending or state.muted(now)):
         yield from _too_few_voters(state, sidecar)
     yield from _unknown_failures(state, now)
@@ -299,13 +309,18 @@ def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
         )
 
 
-def _unexplained_risks(state: ClusterState, verdict: Verdict, now: float) -> Iterator[Doubt]:
+def _unexplained_risks(
+    state: ClusterState, verdict: Verdict, briefly_behind: Collection[str], now: float
+) -> Iterator[Doubt]:
     """Yield a doubt for each lost or endangered voter, if the cluster can't tolerate another failure.
 
-    The caller uses this while no problem fires. The status is then ``unknown`` instead of ``ok``.
+    The caller uses this while no problem fires. The status is then ``unknown`` instead of ``ok``. A voter
+    that is only ``briefly_behind`` is exempt, because any burst of writes can cause that.
     """
     if verdict.quorum and verdict.quorum.failure_tolerance == 0:
         for peer, voter in verdict.voters.items():
+            if peer in briefly_behind and voter.takes_part and not voter.absence:
+                continue
             if voter.standing in {Standing.AT_RISK, Standing.LOST} and peer not in state.muted(now):
                 yield Doubt(f"{state.name_of(peer)} {voter.why}, so one more failure may stop writes.")
 

@@ -39,6 +39,7 @@ from raft_exporter.health.checks.needs import (
     has_timers,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
+from raft_exporter.health.history.slow_followers import FAR_BEHIND
 from raft_exporter.health.history.trends import CHURN
 from raft_exporter.health.inputs.durations import in_words
 from raft_exporter.health.inputs.signs import Failure
@@ -46,9 +47,6 @@ from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
-
-_BEHIND: Final = 15.0
-"""Seconds by which a follower's log may be behind the leader's before the follower counts as lagging."""
 
 _RELAYED: Final = 10.0
 """Seconds after a sidecar's start until its report can prove that a hung state machine works again.
@@ -384,7 +382,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
 
 
 def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
-    """If this node leads, yield the followers that stay far behind, or take too long for a snapshot."""
+    """If this node leads, yield the followers that stay behind, or take too long for a snapshot."""
     state = inputs.state
     if state.role(inputs.now) is not Role.LEADER:
         return
@@ -397,15 +395,36 @@ def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
         if member.detected.reason is Reason.INSTALLING_SNAPSHOT and tried > CATCH_UP_TIME:
             detail = f"It has been trying for {tried:.0f} s."
             yield Finding(peer=peer, cause=causes.why_behind(inputs, peer), detail=detail)
-        elif behind > _BEHIND:
-            yield Finding(peer=peer, detail=f"Its log is {behind:.0f} s behind.")
+        elif behind > FAR_BEHIND:
+            yield Finding(peer=peer, detail=lag_in_words(behind))
+        elif member.is_voter:
+            yield from _too_slow(inputs, peer, is_gaining=peer not in lagging)
+
+
+def _too_slow(inputs: CheckInput, peer: str, *, is_gaining: bool) -> Iterator[Finding]:
+    """Yield a finding if a voter stays too far behind to count for the failure tolerance.
+
+    The problem begins when the voter has been behind for 75 of the last 150 s, and ends only when it has kept
+    up for 20 s. So a lag that hovers around the limit opens one ticket. A voter that has returned is exempt
+    as long as it gains on the leader.
+    """
+    followers = inputs.trends.followers
+    since = None if is_gaining and peer in inputs.trends.log.returning else followers.slow_since(peer)
+    lag = followers.recent_lag(peer)
+    if lag is not None and (since is not None or peer in inputs.faults.lagging):
+        yield Finding(peer=peer, since=since, raise_after=0.0, detail=lag_in_words(lag))
+
+
+def lag_in_words(seconds: float) -> str:
+    """Return the sentence about a follower's lag."""
+    return f"Its log is {seconds:.0f} s behind."
 
 
 def _can_tell_lag(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether a member's lag is known to be small, or has been measured for a whole minute."""
     log = inputs.trends.log
     behind = log.behind.get(finding.peer)
-    return behind is not None and (behind <= _BEHIND or log.has_minute_of(finding.peer))
+    return behind is not None and (behind <= FAR_BEHIND or log.has_minute_of(finding.peer))
 
 
 FOLLOWER_LAGGING: Final = HealthCheck(

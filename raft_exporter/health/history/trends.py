@@ -22,6 +22,7 @@ from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogP
 from raft_exporter.health.history.outages import Outage
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.rejoin import Rejoin
+from raft_exporter.health.history.slow_followers import SlowFollowers
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.history.write_record import WriteRecord
@@ -67,6 +68,7 @@ class Trends:
 
     def __init__(self) -> None:
         self.log = LogHistory()
+        self.followers = SlowFollowers()
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
@@ -197,6 +199,8 @@ class Trends:
             trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,
         )
         self.log.update(logs, now)
+        writes_are_slow = probes.are_slow or bool(self.slow_commits)
+        self.followers.update(state.members, self.log, now, writes_are_slow=writes_are_slow)
 
 
 def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:

@@ -99,6 +99,8 @@ class MemberFaults(Struct, frozen=True):
     """The voters that were missing at the last update."""
     not_applying: Collection[str] = ()
     """The members whose state machine hangs."""
+    lagging: Collection[str] = ()
+    """The members with an open problem about their lag."""
     unverified: Collection[str] = ()
     """The members with an unverified problem: no sidecar can tell whether that problem has ended."""
 
