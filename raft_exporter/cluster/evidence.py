@@ -376,6 +376,11 @@ class Timer(StrEnum):
     """As leader: the time from the start of a write until a majority has stored it."""
     STORE_LOGS = "store_logs"
     """A write of entries to the log store."""
+    APPEND = "append"
+    """As leader: the longest request of 10 s, to the follower for which that was shortest.
+
+    It includes the follower's write to its log store. Only the in-memory metrics have it.
+    """
     MAIN_THREAD = "main"
     """The share of time that the main loop works."""
     FSM_THREAD = "fsm"
@@ -387,7 +392,7 @@ class Timer(StrEnum):
 
         It is 1000 for durations (milliseconds to seconds), and 1 for shares of time.
         """
-        return 1000.0 if self in {Timer.COMMIT, Timer.STORE_LOGS} else 1.0
+        return 1000.0 if self in {Timer.COMMIT, Timer.STORE_LOGS, Timer.APPEND} else 1.0
 
 
 class Timed(Struct, frozen=True, tag=True):
@@ -601,6 +606,8 @@ class StepTimes(Struct, frozen=True):
 
     store: float | None = None
     """The mean seconds of a write to the log store."""
+    append: float | None = None
+    """As leader: the mean seconds of ``Timer.APPEND``, in which a follower stores entries and answers."""
     busy: float | None = None
     """The share of time for which the busier one of Raft's two threads worked."""
     to_leader: float | None = None

@@ -451,6 +451,7 @@ class HealthChecks:
             outage_age=self.writes.outages.reported_age(now),
             restart_time=self.sidecar.restart_time,
             write_probe=self.sidecar.write_probe,
+            step_times=self._trends.steps.times,
             expected_voters=state.roster.configured or 0,
             waiting=tuple(
                 (*key, seconds)

@@ -228,6 +228,7 @@ def slow_commits(exam):
         exam.slow_followers(kilobits_per_second=2000),
         importing(cluster.leader(), clients=4, size=50_000),
     ):
+        exam.expect_check(["commit_slow"], None, 220)
         named()
 
 

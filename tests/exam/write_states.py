@@ -281,6 +281,9 @@ def _working_slowly(exam, seconds):
         exam.command(exam.follower(), "safe-to-restart", exam.follower().host)
     watch.until_resolved()
     watch.expect_pages()
+    sent = [each.name for each in judge.new_notifications(exam.history, watch.began)]
+    if sent != ["RaftCommitSlow"]:
+        exam.complain(f"expected only RaftCommitSlow, got {sent}")
     watch.expect("writes work", lambda each: each.writes is True and not _says_blocked(each), watch.began)
     return watch
 

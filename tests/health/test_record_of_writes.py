@@ -14,6 +14,7 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
 from tests.health.alerts.outages import resolutions
+from tests.health.probing import alerts, only_sidecar, running, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
 WORKED, FAILED, CANT_TELL = WriteResult
@@ -21,16 +22,8 @@ GOOD, SLOW, BLOCKED, UNKNOWN = WriteState
 PAGE, UNKNOWN_PAGE = ("leader_unresponsive", "n1"), ("writes_unknown", "")
 
 
-def running(sidecars):
-    return [story for node, story in sidecars.stories.items() if node not in sidecars.stopped]
-
-
 def states(sidecars):
     return {story.health.writes.latest.state for story in running(sidecars)}
-
-
-def alerts(sidecars):
-    return {key for story in running(sidecars) for key in story.health.exported.series}
 
 
 def blocked_seconds(sidecars):
@@ -46,22 +39,10 @@ def reported(sidecars):
     return [end - start for start, end in impact(inferred, 0, sidecars.now, measured).blocked]
 
 
-def with_writes_of(seconds, sidecars=None):
-    sidecars = sidecars or ProbingSidecars()
-    sidecars.write_takes = seconds
-    return sidecars
-
-
 def without_api(sidecars, *nodes):
     for node in nodes:
         sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
     return sidecars
-
-
-def only_sidecar(node):
-    sidecars = ProbingSidecars(probing=[node])
-    sidecars.stopped = sidecars.stories.keys() - {node}
-    return sidecars.restart(node).run(10)
 
 
 def test_writes_that_succeed_after_ten_seconds_are_blocked_and_page():

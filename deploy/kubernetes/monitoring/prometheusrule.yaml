@@ -998,7 +998,7 @@ spec:
         raft_resolution: ''
         raft_url: ''
       annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Commits are much slower than usual.`}}'
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Writes are slow.`}}'
         description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
         resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftcommitslow{{end}}'

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.health.checks import leader, members, node, quorum
+from raft_exporter.health.checks import leader, members, node, quorum, slow_writes
 from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
@@ -25,7 +25,7 @@ CHECKS: Final = (
     members.PEER_STALLED,
     members.REPLICATION_STALLED,
     members.COMMIT_STALLED,
-    members.COMMIT_SLOW,
+    slow_writes.COMMIT_SLOW,
     members.VOTERS_MISSING,
     members.PEER_FLAPPING,
     members.PEER_UNREACHABLE,

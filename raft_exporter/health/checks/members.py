@@ -29,14 +29,12 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import (
     CERTIFICATES,
-    COMMIT_TIMES,
     COMMITS,
     EXPECTED_VOTERS,
     LOGS,
     MAIN_LOOPS,
     TERMS,
     has_commits,
-    has_timers,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.slow_followers import FAR_BEHIND
@@ -267,28 +265,6 @@ COMMIT_STALLED: Final = HealthCheck(
     condition=_commit_stalled,
     effect=NO_WRITES,
     detection=CheckDetection(one_sidecar=True, needs=(COMMITS,), can_tell=has_commits, of_leader=True),
-)
-
-
-def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
-    # The commit times are up to a minute old, so check that this node still leads.
-    if inputs.trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
-        yield Finding(detail=inputs.trends.slow_commits)
-
-
-COMMIT_SLOW: Final = HealthCheck(
-    name="commit_slow",
-    alert="RaftCommitSlow",
-    severity=Severity.WARNING,
-    raise_after=seconds(60),
-    summary="Commits are much slower than usual.",
-    solved="Commits were much slower than usual.",
-    step="Compare the disks of the leader and its followers with iostat -x 1, then check the network "
-    "between them. If only the leader's disk is slow, transfer leadership.",
-    condition=_commit_slow,
-    detection=CheckDetection(
-        one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=has_timers, of_leader=True, warm_up=65.0
-    ),
 )
 
 

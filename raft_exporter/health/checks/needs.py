@@ -73,10 +73,10 @@ def reports_timers(node: Node, now: float) -> bool:
 
 
 def _timers(inputs: CheckInput) -> bool:
-    """Return whether a source delivers the commit times. Only the leader's sidecar needs them."""
+    """Return whether the leader's sidecar has the commit times, or the latency of the write probes."""
     node = inputs.state.node
     heard = has_timers(inputs, Finding()) if Timer.COMMIT in node.timers else reports_timers(node, inputs.now)
-    return heard or not _leads(inputs)
+    return heard or inputs.writes.probes.can_tell or not _leads(inputs)
 
 
 def _terms(inputs: CheckInput) -> bool:

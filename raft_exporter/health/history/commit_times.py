@@ -45,6 +45,8 @@ class CommitTimes:
         self._means: deque[float] = deque(maxlen=round(3600 / _COMMIT_SPAN))
         self._start = (0.0, 0, 0.0)
         self._problem = ""
+        self.latest: float | None = None
+        """The mean commit time of the last period, in seconds."""
         self.usual: float | None = None
         """The usual commit time in seconds: the median of the periods that were not slow."""
 
@@ -57,7 +59,8 @@ class CommitTimes:
         start, count_before, total_before = self._start
         new = count - count_before
         if new >= _MIN_COMMITS and now - start >= _COMMIT_SPAN:
-            self._problem = self._compare((total - total_before) / new, before)
+            self.latest = (total - total_before) / new
+            self._problem = self._compare(self.latest, before)
         elif now - start >= 60:
             self._problem = ""
         else:

@@ -7,7 +7,6 @@ speak for the cluster, and whether they are enough to show an outage.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from statistics import median
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -56,7 +55,7 @@ class ProbedWrites(Struct, frozen=True):
     latency: float | None = None
     """The seconds that a write takes through the median voter. None if no probe has measured that."""
     are_slow: bool = False
-    """Even the fastest probe is not quick. One slow server, or one distant follower, does not cause that."""
+    """Writes are slow for the whole cluster, and not only through one server or a distant follower."""
 
     @property
     def fail(self) -> bool:
@@ -135,9 +134,7 @@ def counted(
     unexplained = [probe for probe in failing if not probe.is_out]
     is_suspected = bool(unexplained and silent) and not working and failing_since is None
     successes = [(probe.worked_at or probe.since, probe.state.took or 0.0) for probe in working]
-    timed = [probe for probe in (*working, *troubled) if probe.latency is not None]
-    latencies = [probe.latency or 0.0 for probe in timed]
-    limit = _QUICK_AT_LEADER if any(probe.leads for probe in timed) else _QUICK
+    timed = [(probe.latency, probe.leads) for probe in (*working, *troubled) if probe.latency is not None]
     return ProbedWrites(
         is_on=True,
         can_tell=bool(working or troubled),
@@ -148,9 +145,28 @@ def counted(
         is_leaderless=count.is_leaderless,
         worked=(min(probe.since for probe in working), max(successes)[0]) if working else None,
         quick_at=max((at for at, took in successes if took <= _QUICK), default=NEVER),
-        latency=median(latencies) if latencies else None,
-        are_slow=min(latencies, default=0.0) > limit,
+        latency=_median(timed) if timed else None,
+        are_slow=bool(timed) and _are_slow(timed),
     )
+
+
+def _median(timed: Sequence[tuple[float, bool]]) -> float:
+    return sorted(timed)[len(timed) // 2][0]
+
+
+def _are_slow(timed: Sequence[tuple[float, bool]]) -> bool:
+    """Return whether writes are slow. Each item has a probe's latency, and whether its server leads.
+
+    The leader's probe and the median probe must both be slow. The median alone would blame a healthy cluster
+    that spans regions, and the leader's probe alone a fault of that sidecar. The fastest probe is no better
+    measure: if a disk pauses for 1.5 s at a time, one of three probes is often lucky.
+
+    Without the leader's probe, all others must be slow, even for a distant follower.
+    """
+    of_leader = [latency for latency, leads in timed if leads]
+    if of_leader:
+        return min(*of_leader, _median(timed)) > _QUICK_AT_LEADER
+    return min(timed)[0] > _QUICK
 
 
 def _speaks_for_cluster(failed: VoterProbe, *, any_works: bool) -> bool:

@@ -10,7 +10,8 @@ from collections import deque
 from math import inf
 from typing import Final
 
-from raft_exporter.cluster.evidence import Role, Sign, Timer, WriteProbeState
+from raft_exporter.cluster.evidence import ProbeKind, Role, Sign, Timer, WriteProbeState
+from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
@@ -23,7 +24,9 @@ from raft_exporter.health.history.outages import Outage
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.slow_followers import SlowFollowers
+from raft_exporter.health.history.slow_writes import SlowWrites
 from raft_exporter.health.history.state_machine import ApplyProgress
+from raft_exporter.health.history.step_times import StepHistory
 from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.certificates import CertificateHistory
@@ -49,11 +52,15 @@ class Growth:
         self._value = 0
         self._times: deque[float] = deque()
 
-    def within(self, seconds: float, value: int, now: float) -> int:
-        """Record the counter's present ``value``. Return how often it has grown in the last ``seconds``."""
+    def record(self, value: int, now: float) -> None:
+        """Record the counter's present ``value``."""
         if value > self._value:
             self._times.append(now)
         self._value = value
+
+    def within(self, seconds: float, value: int, now: float) -> int:
+        """Record the counter's present ``value``. Return how often it has grown in the last ``seconds``."""
+        self.record(value, now)
         while self._times and now - self._times[0] >= seconds:
             self._times.popleft()
         return len(self._times)
@@ -80,6 +87,8 @@ class Trends:
         self.store_errors = 0
         """How often the database has failed in the last ten minutes."""
         self.state_machine = ApplyProgress()
+        self.slow_writes = SlowWrites()
+        self.steps = StepHistory()
         self.slow_commits = ""
         """A sentence about slow commits, or an empty text if they are not slow."""
         self.disk = ""
@@ -100,6 +109,11 @@ class Trends:
     def usual_commit(self) -> float | None:
         """The usual seconds of a commit while this node leads. None if it has not led."""
         return self._commits.usual
+
+    @property
+    def commit_time(self) -> float | None:
+        """The seconds of a commit in the latest period in which this node led. None if it has not led."""
+        return self._commits.latest
 
     @property
     def can_judge_disk(self) -> bool:
@@ -149,6 +163,14 @@ class Trends:
             quick_at=writes.quick_at if unserved_since is None else inf,
         )
         self._update_members(state, leader, writes.probes, now)
+        self.slow_writes.update(writes.latest, paged_at=outage_paged_at)
+        if self.steps.is_due(now):
+            self._update_steps(state, leader.id, now)
+
+    def _update_steps(self, state: ClusterState, leader: str | None, now: float) -> None:
+        member = state.members.get(leader or "")
+        fetches = member.probes[ProbeKind.SIDECAR].durations if member else Histogram()
+        self.steps.update(now, state.node.timers, leader, (sum(fetches.buckets), fetches.total))
 
     def _count_leader_changes(
         self, state: ClusterState, now: float, outage: Outage | None, outage_paged_at: float
@@ -163,7 +185,7 @@ class Trends:
         # grown in that time, that counts as one change when the isolation ends.
         if state.isolated:
             return
-        changes.within(CHURN, state.node.leader_changes_total, now)
+        changes.record(state.node.leader_changes_total, now)
         if self.interruptions.recurring_since is not None:
             changes.forget(NEVER, now)
         elif outage and outage_paged_at >= outage.start:

@@ -20,7 +20,7 @@ class WriteState(StrEnum):
 
     GOOD = "good"
     SLOW = "slow"
-    """Writes work, but even the fastest write probe is slow."""
+    """Writes work, but take over half a second, even if they are sent to the leader."""
     BLOCKED = "blocked"
     """Writes fail, or take over 5 s."""
     UNKNOWN = "unknown"

@@ -34,3 +34,9 @@ def exactly(seconds: float) -> str:
 def expiry(seconds_left: float) -> str:
     """Return ``expires in 5 hours`` or ``has expired``, to end a sentence about a token or a certificate."""
     return f"expires in {in_words(seconds_left)}" if seconds_left > 0 else "has expired"
+
+
+def briefly(seconds: float) -> str:
+    """Return a latency with two significant digits, such as ``8 ms``, ``340 ms`` or ``1.6 s``."""
+    rounded = float(f"{seconds:.2g}")
+    return f"{rounded:g} s" if rounded >= 1 else f"{max(rounded * 1000, 1):.0f} ms"

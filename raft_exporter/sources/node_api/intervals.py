@@ -46,6 +46,10 @@ _HEARTBEATS: Final = 10
 
 A leader with two followers sends more than that, even with a HeartbeatTimeout of 10 s.
 """
+_APPEND: Final = "raft.replication.appendEntries.rpc"
+"""The leader's requests to one follower. Most are empty, so only the longest shows the follower's disk."""
+_LONGEST_APPEND: Final = 3_600_000.0
+"""The milliseconds from which such a request is impossible."""
 _TAKEOVER: Final = 5.0
 """Seconds for which a Vault server that has just become active can still be too slow to answer."""
 
@@ -54,6 +58,7 @@ class _Sample(Struct, frozen=True, rename="pascal"):
     name: str
     count: int
     sum: float | None = None
+    max: float | None = None
     labels: dict[str, str] | None = None
 
 
@@ -98,6 +103,9 @@ class _Interval(Struct, frozen=True, rename="pascal"):
             if "raft." in each.name and each.sum is not None
         ]
         totals = {Timer.COMMIT: (0, 0.0)} | timers.in_interval(of_raft) if of_raft else {}
+        appends = [each.max for each in self.samples or () if each.name.endswith(_APPEND) and each.max]
+        if appends and 0 < min(appends) < _LONGEST_APPEND:
+            totals[Timer.APPEND] = 1, min(appends) / Timer.APPEND.unit
         return [Timed(timer, count, total) for timer, (count, total) in totals.items()]
 
 

@@ -204,9 +204,12 @@ class _WriteProbe(
     took: _Age | None = None
 
 
-class _StepTimes(Struct, rename={"store": "store_seconds", "to_leader": "to_leader_seconds"}):
+class _StepTimes(
+    Struct, rename={"store": "store_seconds", "append": "append_seconds", "to_leader": "to_leader_seconds"}
+):
     # The fields must have the same names as in StepTimes, because the two are converted by name.
     store: _Age | None = None
+    append: _Age | None = None
     busy: _Age | None = None
     to_leader: _Age | None = None
 

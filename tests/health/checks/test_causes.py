@@ -319,11 +319,11 @@ def test_the_host_with_the_wrong_clock_is_named(clocks, facts):
 def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():
     story = healthy()
     earlier = report("n2", commit_seconds=0.002), report("n3", commit_seconds=0.01)
-    story.run(80.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.2))
+    story.run(170.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.2))
     (summary,) = story.summaries()
     assert names_all(summary, "200 ms", "earlier leader", "10 ms")
     assert story.health.report(story.table, story.now).commit_seconds is None, "slow commits are not usual"
-    story.run(160.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.02))
+    story.run(250.0, leading(), *ALL, *earlier, Timed(Timer.COMMIT, 1, 0.02))
     assert story.health.report(story.table, story.now).commit_seconds == pytest.approx(0.02)
 
 

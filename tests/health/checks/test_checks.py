@@ -343,9 +343,17 @@ def test_a_problem_names_the_node():
 
 
 @pytest.mark.slow
+def test_a_minute_of_slow_commits_is_no_problem_even_if_no_commit_follows(story):
+    for _ in range(8):
+        story.take(Timed(Timer.COMMIT, 10, 6.0))
+        assert story.run(story.now + 10, IDLE, *ANSWERS, every=1.0) == []
+    assert story.run(story.now + 100, IDLE, *ANSWERS, every=1.0) == []
+
+
+@pytest.mark.slow
 def test_slow_commits_are_a_problem_until_they_end(story):
     raised = []
-    for seconds in (*[0.01] * 30, *[0.5] * 12):
+    for seconds in (*[0.01] * 30, *[0.5] * 18):
         story.take(Timed(Timer.COMMIT, 10, 10 * seconds))
         raised += story.run(story.now + 10, IDLE, *ANSWERS, every=1.0)
     assert checks(raised) == ["commit_slow"]

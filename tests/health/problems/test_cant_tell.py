@@ -138,7 +138,7 @@ CASES = {
     "commit_stalled": Case(
         "commit_stalled", 65, status("n1", commit_index=5), status("n1", commit_index=None), status("n1")
     ),
-    "commit_slow": Case("commit_slow", 95, commits_take(0.6), evidence("n1"), commits_take(0.01)),
+    "commit_slow": Case("commit_slow", 185, commits_take(0.6), evidence("n1"), commits_take(0.01)),
     "peer_unreachable": Case("peer_unreachable n3", 25, *opinion("n2", failed_in_gossip=("n3",))),
     "follower_lagging": Case(
         "follower_lagging n3", 85, both(probes("n3"), lags("n3", 40)), NO_LOG, WITH_LOG, writes=True

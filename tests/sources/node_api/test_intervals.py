@@ -72,6 +72,18 @@ async def test_the_timers_of_each_complete_interval_count_once_and_in_seconds():
     }
 
 
+@pytest.mark.parametrize(
+    ("longest", "expected"), [((400, 300), [0.3]), ((1e300,), []), ((-5, 3), []), ((), [])]
+)
+async def test_the_longest_request_to_the_quickest_follower_is_a_timer(longest, expected):
+    name, intervals = "vault.raft.replication.appendEntries.rpc", Intervals()
+    samples = [{"Name": name, "Count": 130, "Sum": 900, "Max": each} for each in longest]
+    body = {"Samples": [*samples, {"Name": f"{name}.n2", "Count": 130, "Sum": 9, "Max": 1}]}
+    await asked(intervals, body | {"Timestamp": "incomplete"}, 100)
+    found = await asked(intervals, body | {"Timestamp": "complete"}, 101)
+    assert [each.total for each in found if each.timer is Timer.APPEND] == expected
+
+
 async def test_an_idle_node_reports_no_commits_and_a_node_without_raft_metrics_reports_nothing():
     assert await timers_of(("consul.raft.leader.lastContact", 8, 350.0)) == {Timer.COMMIT: (0, 0.0)}
     assert await timers_of(("consul.runtime.gc_pause_ns", 8, 350.0)) == {}

@@ -102,7 +102,7 @@ REPORT = Report(
         write_probe=WriteProbeState(
             WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5
         ),
-        step_times=StepTimes(store=0.004, busy=0.25, to_leader=0.002),
+        step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -221,7 +221,12 @@ BODY = {
             "is_received": False,
             "took_seconds": 0.5,
         },
-        "step_times": {"store_seconds": 0.004, "busy": 0.25, "to_leader_seconds": 0.002},
+        "step_times": {
+            "store_seconds": 0.004,
+            "append_seconds": 0.01,
+            "busy": 0.25,
+            "to_leader_seconds": 0.002,
+        },
     },
     "roster": {
         "size": 3,

@@ -1,0 +1,181 @@
+"""The check of slow writes, and the search for the place that slows them.
+
+Two measurements can raise the check: the latency of the write probes, and the leader's commit times.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from raft_exporter.cluster.evidence import Role, StepTimes
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.health.checks.check import (
+    Cause,
+    CheckDetection,
+    CheckInput,
+    Finding,
+    HealthCheck,
+    Severity,
+    seconds,
+)
+from raft_exporter.health.checks.needs import COMMIT_TIMES, LEADERS_REPORT, has_timers
+from raft_exporter.health.history.slow_writes import SLOW_FOR
+from raft_exporter.health.inputs.durations import briefly
+
+_OF_DISK: Final = 0.1
+"""The share of a write's latency from which a disk explains it.
+
+The share is small, because a write stores several entries, and also waits for the writes before it.
+"""
+_OF_NETWORK: Final = 0.2
+"""The same share for one round trip. A write through a follower needs at least two."""
+_ROUND_TRIPS: Final = 2
+"""The round trips that the slowest request to a follower can need, because it waits for the one before it."""
+_BUSY: Final = 0.5
+"""The share of time from which one of Raft's threads counts as busy."""
+
+_COMMITS_SLOW_FOR: Final = 150.0
+"""Seconds for which the commit times must be slow. A burst of one minute can look slow for 140 s."""
+
+_FIND_USER: Final = "Look for another program that uses the disk, or for a throttled volume."
+
+LEADERS_DISK: Final = Cause(
+    "leaders_disk",
+    f"Run iostat -x 1 on {{member}}. {_FIND_USER} If you can't repair that soon, and the followers' disks "
+    "are quick, transfer leadership.",
+    "The leader {member} has a slow disk.",
+)
+FOLLOWERS_DISKS: Final = Cause(
+    "followers_disks",
+    f"Run iostat -x 1 on the followers. {_FIND_USER} If that shows nothing, check their bandwidth to the "
+    "leader {member}.",
+    "The followers are slow to store entries.",
+)
+ALL_DISKS: Final = Cause(
+    "all_disks",
+    "Run iostat -x 1 on the leader and on a follower. Check the storage that they share, and whether clients "
+    "write more than usual. A restart or a new leader will not help.",
+    "The disks of the leader and its followers are slow.",
+)
+BUSY_LEADER: Final = Cause(
+    "busy_leader",
+    "Run top on {member}, and find out which clients write more than usual. Limit them, or add CPU.",
+    "The leader {member} is overloaded.",
+)
+NETWORK: Final = Cause(
+    "network",
+    "Ping {member} from the followers, and look for delay, loss or a saturated link. If only its own link is "
+    "slow, transfer leadership.",
+    "The network between the leader {member} and its followers is slow.",
+)
+
+
+def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if the write probes or the leader's commits have been slow for a while.
+
+    A sidecar that has lost the leader's reports does not judge by the probes. Its own link may be the only
+    slow one.
+    """
+    trends, probed = inputs.trends, inputs.trends.slow_writes
+    if probed.since is not None and LEADERS_REPORT.is_met(inputs):
+        yield _explained(inputs, probed.latency, _probed_latency(inputs))._replace(
+            since=probed.since, raise_after=0.0
+        )
+    # The commit times are up to a minute old, so check that this node still leads.
+    elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
+        yield _explained(inputs, trends.commit_time, trends.slow_commits)
+
+
+def _probed_latency(inputs: CheckInput) -> str:
+    """Return a sentence with the present and the usual latency. Empty while no write works."""
+    probed = inputs.trends.slow_writes
+    if (latency := probed.latency) is None:
+        return ""
+    usually = "" if (usual := probed.usual) is None else f", usually {briefly(usual)}"
+    if probed.has_eased:
+        return f"A write took {briefly(latency)}{usually}. Writes are quick at the moment."
+    return f"A write takes {briefly(latency)}{usually}."
+
+
+def _explained(inputs: CheckInput, latency: float | None, measured: str) -> Finding:
+    """Return a finding with the sentence ``measured``, and with the place that explains the ``latency``."""
+    place = _slow_place(inputs, latency) if latency else Finding()
+    return place._replace(detail=f"{measured} {place.detail}".strip())
+
+
+def _slow_place(inputs: CheckInput, latency: float) -> Finding:
+    """Return a finding with the place where writes lose their time. It has no cause if nothing shows that.
+
+    The member of each cause is the leader, because a sidecar that only relays the problem knows no other.
+
+    The disks come first, because Raft's threads also count as busy while they wait for a disk.
+    """
+    times, leader = _reported_times(inputs), inputs.voter_input.any_leader or ""
+    if leader not in inputs.state.members:
+        return Finding()
+    own = times.pop(leader, StepTimes())
+    round_trip, _ = _deciding(inputs, {peer: each.to_leader for peer, each in times.items()})
+    store, slow_followers = _deciding(inputs, {peer: each.store for peer, each in times.items()})
+    if store is None and own.append is not None and round_trip is not None:
+        # A Vault standby offers no metrics, but the leader measures how long it waits for the followers.
+        store, slow_followers = max(own.append - _ROUND_TRIPS * round_trip, 0.0), sorted(times)
+    at_leader, at_followers = (each is not None and each >= _OF_DISK * latency for each in (own.store, store))
+    if at_leader or at_followers:
+        cause = FOLLOWERS_DISKS if not at_leader else ALL_DISKS if at_followers else LEADERS_DISK
+        places = {"the leader": own.store, inputs.state.names_of(slow_followers): store}
+        known = (f"{briefly(time)} on {place}" for place, time in places.items() if time is not None)
+        detail = f"Storing an entry takes {', and '.join(known)}."
+        return Finding(cause=cause, members=(leader,), detail=detail)
+    if round_trip is not None and round_trip >= _OF_NETWORK * latency:
+        return Finding(cause=NETWORK, members=(leader,), detail=f"A round trip takes {briefly(round_trip)}.")
+    if own.store is not None and own.busy is not None and own.busy >= _BUSY:
+        detail = f"Raft is busy for {own.busy * 100:.0f} % of the time."
+        return Finding(cause=BUSY_LEADER, members=(leader,), detail=detail)
+    return Finding()
+
+
+def _reported_times(inputs: CheckInput) -> dict[str, StepTimes]:
+    """Return the step times of each voter whose sidecar reports them."""
+    state = inputs.state
+    recent = inputs.voter_input.reports_within(state.thresholds.gone_after)
+    times = {peer: received.assessment.step_times for peer, received in recent.items()}
+    times[state.node.id or ""] = inputs.trends.steps.times
+    voters = (member.server.id for member in state.members.voters)
+    return {peer: found for peer in voters if (found := times.get(peer))}
+
+
+def _deciding(inputs: CheckInput, times: Mapping[str, float | None]) -> tuple[float | None, list[str]]:
+    """Return the followers' time that a commit waits for, and the followers that are at least that slow.
+
+    A commit needs only a majority. For example, with five voters, it waits for the second fastest follower.
+    The time is None if too few followers have one.
+    """
+    known = sorted((time, peer) for peer, time in times.items() if time is not None)
+    waited_for = known[max(majority(len(inputs.state.members.voters)) - 2, 0) :]
+    return (waited_for[0][0], [peer for _, peer in waited_for]) if waited_for else (None, [])
+
+
+def _can_tell(inputs: CheckInput, finding: Finding) -> bool:
+    """Return whether the sidecar has a measurement that would show that writes are quick again."""
+    if inputs.trends.slow_writes.since is not None:
+        return False  # the probes are still slow, and only the leader's report is missing
+    return inputs.writes.probes.can_tell or has_timers(inputs, finding)
+
+
+COMMIT_SLOW: Final = HealthCheck(
+    name="commit_slow",
+    alert="RaftCommitSlow",
+    severity=Severity.WARNING,
+    raise_after=seconds(_COMMITS_SLOW_FOR),
+    summary="Writes are slow.",
+    stated_effect="Writes are slow.",
+    solved="Writes were slow.",
+    step="Run raft-exporter doctor on the leader: it shows the load of the host, and the server log. Then "
+    "compare the disks of the leader and its followers with iostat -x 1.",
+    condition=_commit_slow,
+    causes=(LEADERS_DISK, FOLLOWERS_DISKS, ALL_DISKS, NETWORK, BUSY_LEADER),
+    detection=CheckDetection(
+        one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=_can_tell, of_leader=True, warm_up=SLOW_FOR + 5
+    ),
+)

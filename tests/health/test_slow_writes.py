@@ -1,0 +1,245 @@
+"""When slow writes open a ticket, and which place it names."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import (
+    Outcome,
+    ProbeKind,
+    ProbeResult,
+    Timed,
+    Timer,
+    WriteProbeState,
+    WriteResult,
+)
+from raft_exporter.health.history import slow_writes
+from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
+from raft_exporter.health.history.slow_writes import SlowWrites
+from raft_exporter.health.history.writes import Writes, WriteState
+from raft_exporter.health.inputs.durations import briefly
+from tests.health.probing import alerts, with_writes_of
+from tests.health.sidecars import ProbingSidecars
+
+TICKET, PAGE, STALLED = ("commit_slow", ""), ("leader_unresponsive", "n1"), ("leader_stalled", "n1")
+NO_PAGE = float("-inf")
+
+
+class Window:
+    """Plays entries of the record of writes, one every two seconds."""
+
+    def __init__(self):
+        self.slow, self.now = SlowWrites(), 0.0
+
+    def play(self, seconds, state, latency=None, *, pages=False, is_on=True):
+        for _ in range(seconds // 2):
+            self.now += 2
+            failing_since = 0.0 if state is WriteState.BLOCKED else None
+            probes = ProbedWrites(is_on=is_on, latency=latency, failing_since=failing_since)
+            writes = Writes(at=self.now, state=state, probes=probes)
+            self.slow.update(writes, paged_at=self.now if pages else NO_PAGE)
+        return self
+
+    def quick(self, seconds):
+        return self.play(seconds, WriteState.GOOD, 0.02)
+
+    def slowly(self, seconds, latency=1.6):
+        return self.play(seconds, WriteState.SLOW, latency)
+
+    def failing(self, seconds, *, pages=False):
+        return self.play(seconds, WriteState.BLOCKED, pages=pages)
+
+    @property
+    def is_slow(self):
+        return self.slow.since is not None
+
+
+def test_ninety_slow_seconds_are_a_problem_since_the_first_one():
+    window = Window().quick(200).slowly(88)
+    assert not window.is_slow
+    assert window.slowly(2).slow.since == 200
+
+
+def test_the_slow_seconds_need_not_be_in_a_row_but_must_be_within_three_minutes():
+    assert Window().slowly(50).quick(80).slowly(40).is_slow
+    assert not Window().slowly(50).quick(110).slowly(60).is_slow
+
+
+def test_the_problem_ends_when_a_quarter_of_the_window_is_slow():
+    window = Window().slowly(200).quick(134)
+    assert window.is_slow
+    assert not window.quick(2).is_slow
+
+
+def test_failed_writes_count_as_slow_but_only_a_slow_write_begins_the_problem():
+    assert not Window().slowly(60).failing(36).quick(10).is_slow
+    assert Window().slowly(60).failing(36).slowly(2).is_slow
+
+
+def test_the_time_before_a_page_does_not_count():
+    assert not Window().slowly(80).failing(40).failing(20, pages=True).slowly(80).is_slow
+
+
+@pytest.mark.parametrize(("state", "goes_on"), [(WriteState.GOOD, False), (WriteState.SLOW, True)])
+def test_an_open_problem_lasts_through_an_outage_and_the_first_write_after_it_decides(state, goes_on):
+    window = Window().slowly(120).failing(300, pages=True)
+    assert (window.is_slow, window.slow.latency) == (True, None)
+    assert window.play(2, state, 1.0).is_slow is goes_on
+
+
+def test_probes_that_can_not_tell_end_nothing_but_turning_them_off_does():
+    window = Window().slowly(100).play(400, WriteState.GOOD)
+    assert window.is_slow
+    assert not window.play(2, WriteState.GOOD, is_on=False).is_slow
+
+
+def test_the_usual_latency_needs_twenty_quick_seconds_and_ignores_slow_ones():
+    assert Window().quick(18).slowly(10).quick(100).slow.usual is None
+    slow = Window().quick(20).slowly(600, 1.0).slowly(30, 2.0).slow
+    assert (slow.usual, slow.latency) == (0.02, 2.0)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"),
+    [(0.0002, "1 ms"), (0.0081, "8 ms"), (0.344, "340 ms"), (0.999, "1 s"), (1.64, "1.6 s")],
+)
+def test_a_latency_has_two_digits(seconds, text):
+    assert briefly(seconds) == text
+
+
+def ticket(sidecars, node="n2"):
+    return sidecars[node].health.exported.series[TICKET].problem
+
+
+def test_slow_writes_open_one_ticket_with_the_present_and_the_usual_latency():
+    sidecars = with_writes_of(3, ProbingSidecars().run(20)).run(85)
+    assert alerts(sidecars) == set()
+    assert alerts(sidecars.run(15)) == {TICKET}
+    assert ticket(sidecars).title == "Writes are slow."
+    assert ticket(sidecars).text == "A write takes 3 s, usually 1 ms. Writes still work."
+    assert ticket(sidecars).step.startswith("Run raft-exporter doctor on the leader")
+    with_writes_of(0, sidecars).run(40)
+    assert ticket(sidecars).text.startswith("A write took 3 s, usually 1 ms. Writes are quick at the moment.")
+
+
+@pytest.mark.parametrize(
+    ("leaders", "followers", "are_slow"),
+    [
+        (0.33, (0.63, 0.63), False),  # a healthy cluster that spans regions
+        (0.8, (0.02, 0.02), False),
+        (0.8, (0.1, 1.4), True),
+        (None, (0.9, 3.0), False),
+        (None, (1.1, 3.0), True),
+    ],
+)
+def test_writes_are_slow_if_the_leaders_probe_and_the_median_one_are(leaders, followers, are_slow):
+    probes = [
+        VoterProbe.of(WriteProbeState(WriteResult.WORKED, took=took), 0.0, leads=not number, is_out=False)
+        for number, took in enumerate((leaders, *followers))
+    ]
+    assert counted(probes, 3).are_slow is are_slow
+
+
+def test_one_slow_probe_is_no_slow_cluster():
+    sidecars = ProbingSidecars()
+    sidecars.results = {"n2": None}
+    writes = sidecars.run(3)["n1"].health.writes.latest
+    assert (writes.state, writes.latency) == (WriteState.GOOD, 0.0)
+
+
+@pytest.fixture
+def sooner(monkeypatch):
+    """Ten slow seconds open the ticket, so that a test need not play ninety."""
+    monkeypatch.setattr(slow_writes, "SLOW_FOR", 10.0)
+
+
+def test_the_page_takes_over_and_no_ticket_follows_the_repair():
+    sidecars = with_writes_of(1.5).run(80).all_probes(WriteResult.FAILED).run(50)
+    assert alerts(sidecars) == {PAGE}
+    assert alerts(sidecars.all_probes(WriteResult.WORKED).run(40)) == {PAGE}
+
+
+def test_a_ticket_that_is_not_sent_yet_gives_way_to_the_page():
+    sidecars = with_writes_of(1.5).run(97)
+    assert alerts(sidecars) == {TICKET}
+    sidecars.frozen = {"n1"}
+    assert alerts(sidecars.run(18)) == {STALLED}
+    sidecars.frozen = set()
+    for _ in range(20):
+        assert alerts(with_writes_of(0, sidecars).run(1)) <= {STALLED}
+    assert TICKET not in sidecars["n2"].health.findings.firing
+
+
+@pytest.mark.usefixtures("sooner")
+def test_a_sidecar_that_has_lost_the_leaders_report_can_not_tell():
+    sidecars = with_writes_of(1.5).run(20)
+    sidecars.deaf = {("n2", "n1"), ("n2", "n3")}
+    findings = sidecars.run(10)["n2"].health.findings
+    assert TICKET not in findings.firing
+    assert "commit_slow" in findings.cant_tell.checks
+
+
+def measuring(store, *, round_trip=0.001, busy=0.1):
+    return [
+        *([Timed(Timer.STORE_LOGS, 1, store)] if store else []),
+        Timed(Timer.MAIN_THREAD, 1, 0.05),
+        Timed(Timer.FSM_THREAD, 1, busy),
+        ProbeResult("n1", ProbeKind.SIDECAR, Outcome.OK, round_trip=round_trip, host_age=0.0),
+    ]
+
+
+def appending(store, append):
+    return [*measuring(store), Timed(Timer.APPEND, 1, append)]
+
+
+FOLLOWERS = "The followers are slow to store entries."
+NETWORK, NEAR = "The network between the leader n1 and its followers is slow.", measuring(None)
+QUICK, SLOW, FAR = measuring(0.004), measuring(0.3), measuring(0.004, round_trip=0.6)
+
+
+@pytest.mark.parametrize(
+    ("evidence", "place", "figures"),
+    [
+        ([SLOW, *[QUICK] * 4], "The leader n1 has a slow disk.", "300 ms on the leader, and 4 ms on n3,"),
+        ([SLOW, *[[]] * 4], "The leader n1 has a slow disk.", "takes 300 ms on the leader. Writes"),
+        ([SLOW] * 5, "The disks of the leader and its followers are slow.", "and 300 ms on n3, n4 and n5."),
+        ([QUICK, QUICK, *[SLOW] * 3], FOLLOWERS, "and 300 ms on n3, n4 and n5."),
+        ([QUICK, *[FAR] * 4], NETWORK, "600 ms"),
+        ([measuring(0.004, busy=0.9), *[QUICK] * 4], "The leader n1 is overloaded.", "busy for 90 %"),
+        ([measuring(0.3, busy=0.9), *[QUICK] * 4], "The leader n1 has a slow disk.", "300 ms"),
+        # Only the leader has metrics, as on Vault.
+        ([appending(0.3, 0.01), *[NEAR] * 4], "The leader n1 has a slow disk.", "and 8 ms on n2, n3"),
+        ([appending(0.3, 0.3), *[NEAR] * 4], "The disks of the leader and its followers are slow.", "300 ms"),
+        ([appending(0.004, 0.3), *[NEAR] * 4], FOLLOWERS, "300 ms on n2, n3, n4 and n5."),
+        ([appending(0.004, 1.2), *[measuring(None, round_trip=0.6)] * 4], NETWORK, "600 ms"),
+        # A busy thread may wait for a disk whose time is unknown.
+        ([measuring(None, busy=0.9), *[QUICK] * 4], "", "1.5 s. Writes"),
+        # A commit does not wait for two of four followers.
+        ([QUICK, QUICK, QUICK, SLOW, SLOW], "", "1.5 s. Writes"),
+        ([QUICK, QUICK, QUICK, FAR, FAR], "", "1.5 s. Writes"),
+    ],
+)
+@pytest.mark.usefixtures("sooner")
+def test_the_ticket_says_where_the_time_goes(evidence, place, figures):
+    sidecars = with_writes_of(1.5, ProbingSidecars(5))
+    sidecars.evidence = dict(zip(sidecars.stories, evidence, strict=True))
+    sidecars.run(18)
+    for node in "n1", "n2":
+        assert ticket(sidecars, node).title == f"Writes are slow. {place}".strip()
+        assert figures in ticket(sidecars, node).text
+
+
+@pytest.mark.usefixtures("sooner")
+def test_the_report_of_an_older_sidecar_names_no_place():
+    sidecars = with_writes_of(1.5)
+    sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
+    sidecars.rewrite = lambda report: replace(report, assessment=replace(report.assessment, step_times=None))
+    assert ticket(sidecars.run(18)).title == "Writes are slow."
+
+
+@pytest.mark.usefixtures("sooner")
+def test_a_sidecar_that_only_relays_the_ticket_names_the_leader():
+    sidecars = with_writes_of(1.5)
+    sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
+    sidecars.run(18).restart("n3").run(4)
+    (problem,) = sidecars["n3"].verdict().problems
+    assert (problem.own, problem.title) == (False, "Writes are slow. The leader n1 has a slow disk.")
