@@ -48,12 +48,13 @@ def follower_lags(exam):
 def voter_stays_slow(exam):
     """Each fsync of a follower takes 1.5 s. It stays some seconds behind, and so does not count."""
     server, began = exam.follower(), time.time()
+    names_lag = rf"({server.name}|{server.host}) is lagging.* \d+ s behind"
     with exam.away(server):
         with slow_disk(server, 1.5):
             _raises(exam, f"the disk of {server.name} is slow", "follower_lagging", server, 120)
             for host, *command in ((exam.cluster.leader(), "status"), (server, "doctor", "--no-log")):
                 text = " ".join(exam.command(host, *command).stdout.split())
-                if "Healthy" in text or not re.search(rf"{server.name} is lagging.* \d+ s behind", text):
+                if "Healthy" in text or not re.search(names_lag, text):
                     exam.complain(f"{command[0]} on {host.name} does not name {server.name} and its lag")
         exam.until_healthy()
     sent = [each.name for each in judge.new_notifications(exam.history, began)]

@@ -221,7 +221,7 @@ class Trends:
             trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,
         )
         self.log.update(logs, now)
-        writes_are_slow = probes.are_slow or bool(self.slow_commits)
+        writes_are_slow = probes.are_slow or probes.lack_quick_write or bool(self.slow_commits)
         self.followers.update(state.members, self.log, now, writes_are_slow=writes_are_slow)
 
 

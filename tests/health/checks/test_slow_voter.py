@@ -147,12 +147,12 @@ def test_a_slow_voter_does_not_delay_the_page_about_another_voter():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("was_slow", [False, True])
-def test_slow_writes_neither_open_nor_end_the_ticket(was_slow):
+@pytest.mark.parametrize(("write_takes", "was_slow"), [(3.0, False), (3.0, True), (10.0, False)])
+def test_slow_writes_neither_open_nor_end_the_ticket(write_takes, was_slow):
     """If all disks are slow, all followers are behind. That is one fault, and not one of each follower."""
     sidecars = ProbingSidecars().run(10)
-    lag(sidecars, 90, n3=5 * was_slow)
-    sidecars.write_takes = 3.0
-    lag(sidecars, 120, n2=5, n3=5)
+    lag(sidecars, 90 * was_slow, n3=5)
+    sidecars.write_takes = write_takes
+    lag(sidecars, 100, n2=5, n3=5)
     lagging = {problem.peer for problem in sidecars["n1"].health.active if problem.check.name in TICKET}
     assert lagging == ({"n3"} if was_slow else set())
