@@ -30,7 +30,8 @@ THIS_NODE: Final = ""
 """The empty name, which stands for the sidecar's own node in the API."""
 
 _UNCERTAIN: Final = (
-    "The addresses do not show whether the restart stops this server. "
+    "The addresses do not show whether {name} runs on the host that you restart: a host can have several. "
+    "For an exact answer, run the command on that host, without a name. "
     "If you restart only one system, select it with --system."
 )
 
@@ -60,7 +61,8 @@ class RestartedServer(NamedTuple):
         answers = [self.client.restart_advice(peer) for peer in self.peers]
         if refusal := next((each for each in answers if not each.safe), None):
             reasons = [for_system(each, self.client.system) for each in refusal.reasons]
-            return replace(refusal, reasons=tuple(reasons if self.is_certain else [*reasons, _UNCERTAIN]))
+            doubt = [] if self.is_certain else [_UNCERTAIN.format(name=refusal.name)]
+            return replace(refusal, reasons=(*reasons, *doubt))
         if self.is_certain:
             return answers[0]
         return replace(answers[0], name=" or ".join(each.name for each in answers), leader=False, urgent="")
@@ -149,15 +151,17 @@ def _with_other_systems(
         ]
         members = [each for each in view.members if not each.removed]
         same = [each for each in members if any(on_same_host(anchor, each) for anchor, _ in anchors)]
-        if system in named:
-            name, found = named[system]
-            if same and not any(each in same or each.removed for each in found):
-                systems = " and ".join(named)
-                raise UnknownMemberError(f"{shown(name)} is on different hosts in {systems}: add --system")
-        elif possible := same or [
+        possible = same or [
             each
             for each in members
             if all(each in maybe_on_same_host(anchor, cluster, members) for anchor, cluster in anchors)
-        ]:
+        ]
+        name, found = named.get(system, ("", ()))
+        if present := [each for each in found if not each.removed]:
+            if not any(each in possible for each in present):
+                systems = " and ".join(named)
+                raise UnknownMemberError(f"{shown(name)} is on different hosts in {systems}: add --system")
+        elif anchors and possible:
+            # If the name fits only a removed member of this system, its successor may run on the host.
             restart[system] = RestartedServer(clients[system], [each.id for each in possible], len(same) == 1)
     return restart

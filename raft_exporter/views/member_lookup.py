@@ -6,6 +6,7 @@ import ipaddress
 from collections.abc import Sequence
 from typing import Final
 
+from raft_exporter.cluster.states import State
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import one_line, shown
@@ -65,21 +66,19 @@ def maybe_on_same_host(
     """Return the members of another cluster, ``others``, that may be on the same host as ``member``.
 
     ``member`` belongs to ``cluster``. A host can have several addresses, so two different addresses do not
-    always mean two hosts. For example, one host can have the name vault-2.example.org, the address 10.0.0.2,
-    and the address 192.168.0.2 in a separate network for Vault.
+    prove that there are two hosts. A member of ``others`` is ruled out only if it shares its host with a
+    different member of ``cluster``.
 
-    So two different addresses count as two hosts only if both of these conditions hold:
-
-    - The addresses are of the same kind: both names, both IPv4 or both IPv6.
-    - The clusters use the same network, which shows in a host address that occurs in both clusters.
+    Suppose that Nomad's n1, n2 and n3 have the addresses 10.0.0.1 to 10.0.0.3. vault-1 has 10.0.0.1, and
+    vault-2 has 10.0.0.12. Then vault-2 may be on n2 or n3, but vault-1 is on neither.
     """
-    share_network = any(_same_host(_host(one), _host(other)) for one in cluster for other in others)
-    return [
+    # The address of a member that is removed or offline may now belong to the host of ``member``.
+    elsewhere = [
         each
-        for each in others
-        if not (each.own and any(one.own for one in cluster))
-        and not (share_network and _kind(_host(each)) == _kind(_host(member)))
+        for each in cluster
+        if each.id != member.id and (each.own or not (each.removed or each.judged_state is State.OFFLINE))
     ]
+    return [each for each in others if not any(on_same_host(each, other) for other in elsewhere)]
 
 
 def _fits(member: MemberView, text: str) -> bool:
@@ -88,10 +87,6 @@ def _fits(member: MemberView, text: str) -> bool:
 
 def _host(member: MemberView) -> str:
     return _key(_split(member.address)[0])
-
-
-def _kind(host: str) -> str:
-    return f"IPv{ipaddress.ip_address(host).version}" if _is_ip(host) else "name"
 
 
 def _split(address: str) -> tuple[str, int | None]:

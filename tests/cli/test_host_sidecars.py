@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from raft_exporter import config
 from raft_exporter.cli.flags import with_flags, with_unit_files
+from raft_exporter.cluster.states import State
 from raft_exporter.runtime import units, unix_socket
 from raft_exporter.runtime.units import Unit
 from tests.cli.commands import failure, printed, run
@@ -82,7 +83,7 @@ def numbered(name, host="10.0.0.{}", numbers=(1, 2, 3)):
 
 @pytest.fixture
 def named(both):
-    """Nomad's names end with its region, and only Consul runs on n4."""
+    """Nomad's names end with its region. Only Consul has the address of n4, and only Nomad that of n5."""
     consul, nomad = both
     consul.view = numbered("n{}", numbers=(1, 2, 3, 4))
     nomad.view = numbered("n{}.global", numbers=(1, 2, 3, 5))
@@ -172,8 +173,8 @@ def test_other_commands_ask_the_lowest_port_and_name_the_others(start, command):
         ("10.0.0.2", [1, 1]),
         ("n2", [1, 1]),
         ("N2", [1, 1]),
-        ("n4", [1, 0]),
-        ("n5", [0, 1]),
+        ("n4", [1, 1]),  # n4 and n5 may be one host with two addresses
+        ("n5", [1, 1]),
         ("n2 --system nomad", [0, 1]),
         ("--system consul", [1, 0]),
     ],
@@ -265,6 +266,47 @@ def test_addresses_that_cannot_be_compared_need_a_yes_for_each_possible_member(
     assert run(*command.split(), "n1").stdout.startswith("vault-1 (vault) can't be restarted now")
 
 
+@pytest.mark.parametrize("command", RESTARTS)
+def test_a_member_at_a_second_address_of_the_host_must_be_safe(nomad_and_vault, command):
+    _, vault = nomad_and_vault
+    vault.view = cluster(at("vault-1", "10.0.0.1"), at("vault-2", "10.0.0.12"), at("vault-3", "10.0.0.3"))
+    result = run(*command.split(), "n2")
+    assert (result.exit_code, [each.muted() for each in nomad_and_vault]) == (1, [[], []])
+    assert "whether vault-2 runs on the host" in result.stdout
+    assert "run the command on that host, without a name" in result.stdout
+    for allowed in ("n3", "n2 --system nomad"):
+        assert run(*command.split(), *allowed.split()).exit_code == 0
+
+
+def test_next_skips_a_host_whose_second_address_may_have_a_needed_member(nomad_and_vault):
+    _, vault = nomad_and_vault
+    vault.view = cluster(at("vault-1", "10.0.0.1"), at("vault-2", "10.0.0.12"), at("vault-3", "10.0.0.3"))
+    assert printed("safe-to-restart", "--next") == "n3.global\n"
+
+
+@pytest.mark.parametrize("gone", [{"removed": True}, {"judged_state": State.OFFLINE}])
+def test_the_address_of_a_former_member_does_not_prove_another_host(nomad_and_vault, gone):
+    nomad, _ = nomad_and_vault
+    former = replace(at("old.global", "10.0.0.2"), **gone)
+    n1, _, n3 = nomad.view.members
+    nomad.view = cluster(n1, at("n2.global", "10.0.0.12"), n3, former)
+    assert run("safe-to-restart", "n2").stdout.startswith("vault-2 (vault) can't be restarted now")
+
+
+def test_a_name_that_one_system_has_removed_asks_the_successor_on_that_host(nomad_and_vault):
+    _, vault = nomad_and_vault
+    vault.view = cluster(*vault.view.members, replace(at("n2", "10.0.0.2"), removed=True))
+    vault.allowed = ("n2",)
+    assert run("safe-to-restart", "n2").stdout.startswith("vault-2 (vault) can't be restarted now")
+
+
+def test_a_name_that_another_system_has_on_a_different_host_does_not_hide_a_second_address(nomad_and_vault):
+    _, vault = nomad_and_vault
+    vault.view = cluster(at("n1", "10.0.0.1"), at("n3", "10.0.0.12"), at("n2", "10.0.0.3"))
+    vault.allowed = ("n2",)
+    assert "'n2' is on different hosts in vault and nomad: add --system" in failure("safe-to-restart", "n2")
+
+
 def test_one_host_name_among_ip_addresses_can_be_any_host(nomad_and_vault):
     _, vault = nomad_and_vault
     vault.view = cluster(at("vault-1", "10.0.0.1"), at("vault-2", "b.example.org"), at("vault-3", "10.0.0.3"))
@@ -312,6 +354,7 @@ def test_a_pipe_gets_only_ok_if_all_systems_are_ok(both):
 
 
 def test_each_name_of_a_list_asks_its_own_systems(named):
+    named[1].view = numbered("n{}.global")  # each member is on another host than n4
     named[1].reasons = ("n3.global is offline.",)
     assert printed("safe-to-restart", "--next", "n1", "n4") == "n4\n"
 
