@@ -29,13 +29,13 @@ def build() -> Dashboard:
         _commits(),
         members.overview(),
         members.roles_over_time(),
-        members.connectivity(),
+        members.links(),
         members.last_contact(),
         *availability.of_cluster(),
     ):
         begun.with_panel(panel)
     begun.with_row(collapsed("Details", *members.details()))
-    begun.with_row(collapsed("History", members.connectivity_over_time()))
+    begun.with_row(collapsed("History", members.links_over_time(), members.states_by_sidecar_over_time()))
     begun.with_row(collapsed("Latency", *latency.probes()))
     begun.with_row(collapsed(f"Heartbeats and disk latency {NEEDS_TELEMETRY}", *latency.heartbeats()))
     begun.with_row(collapsed("Disks", latency.free_space()))

@@ -97,18 +97,50 @@ def _problem() -> str:
     return f"group by (cluster, peer, raft_check) ({listed} or on (cluster, peer) {none})"
 
 
-def connectivity() -> Built:
-    """Show the state of each member as each sidecar detects it."""
-    detected = _detected_by_each()
+def links() -> Built:
+    """Show what each sidecar observes on its link to each member."""
     return tables.matrix(
         Words(
-            "What each sidecar sees",
-            "Each row is a sidecar, each column a member. A sidecar also reports while its own node is down. "
-            "One row differs from all others: that host has a network problem. One column has the same state "
-            "in all rows: that member has a problem.",
+            "Connectivity",
+            "Whether each sidecar (row) itself reaches the Raft port of each member (column). One row fails: "
+            "that host can't connect. One column fails: that member is down, or its port is blocked. A "
+            "sidecar up to version 0.8.0 also counts the leader's heartbeats as a connection to the leader.",
             _NO_SIDECAR,
         ),
         Size(12, tables.HEIGHT),
+        f'label_replace({_by_each(promql.LINKS)}, "from", "sidecar of $1", "from", "(.+)")',
+        row="from",
+        column="to",
+        mappings=states.links(),
+    )
+
+
+def links_over_time() -> Built:
+    """Draw what each sidecar observed on its link to each member."""
+    return panels.samples(
+        Words(
+            "Connectivity over time",
+            "Whether the sidecar on the left itself reached the Raft port of the member on the right. Gap: "
+            "the sidecar did not answer.",
+            _NO_SIDECAR,
+        ),
+        Size(24, 11),
+        (_by_each(promql.LINKS), "sidecar of {{from}} → {{to}}"),
+        mappings=states.links(),
+    )
+
+
+def states_by_sidecar() -> Built:
+    """Show the state of each member as each sidecar detects it."""
+    detected = _by_each(promql.STATE_BY_SIDECAR)
+    return tables.matrix(
+        Words(
+            "What each sidecar sees",
+            "The state that each sidecar (row) detects for each member (column). A state also rests on the "
+            "other sidecars' reports, so it does not show whether a link works: see Connectivity.",
+            _NO_SIDECAR,
+        ),
+        Size(24, tables.HEIGHT),
         f'label_replace({detected}, "from", "sidecar of $1", "from", "(.+)")',
         row="from",
         column="to",
@@ -116,8 +148,8 @@ def connectivity() -> Built:
     )
 
 
-def _detected_by_each() -> str:
-    return f"max by (cluster, from, to) ({promql.from_and_to(promql.STATE_BY_SIDECAR)})"
+def _by_each(expression: str) -> str:
+    return f"max by (cluster, from, to) ({promql.from_and_to(expression)})"
 
 
 def states_over_time() -> Built:
@@ -140,7 +172,7 @@ def states_over_time() -> Built:
 
 def details() -> tuple[Built, ...]:
     """Return the tables of members and sidecars."""
-    return _members(), _reporters()
+    return _members(), _reporters(), states_by_sidecar()
 
 
 def _members() -> Built:
@@ -252,7 +284,7 @@ def roles_over_time() -> Built:
     )
 
 
-def connectivity_over_time() -> Built:
+def states_by_sidecar_over_time() -> Built:
     """Draw the state of each member as each sidecar detected it."""
     return panels.samples(
         Words(
@@ -262,6 +294,6 @@ def connectivity_over_time() -> Built:
             _NO_SIDECAR,
         ),
         Size(24, 11),
-        (_detected_by_each(), "sidecar of {{from}} → {{to}}"),
+        (_by_each(promql.STATE_BY_SIDECAR), "sidecar of {{from}} sees {{to}}"),
         mappings=states.states(),
     )

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from grafana.states import ALL_ONLINE, LOST_BY_SURVIVORS, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
+from grafana.states import ALL_ONLINE, LINK_NUMBERS, LOST_BY_SURVIVORS, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
 from raft_exporter.health.checks import CHECKS
 
 _CLUSTERS: Final = 'cluster=~"$cluster", namespace=~"$namespace"'
@@ -270,6 +270,19 @@ LOG_LAG: Final = (
     f"max by (cluster, peer) (clamp_min(({of('raft_node_last_log_index')} and {SIDECAR} {LEADS}) "
     f"- {SIDECAR} group_right () {of('raft_peer_last_log_index')}, 0))"
 )
+
+
+def _links() -> str:
+    # A link that works has no series of its own. The sidecar's own last contact shows that it works.
+    silence = of("raft_peer_silence_seconds", where("source", "any"))
+    limit = of("raft_exporter_threshold_seconds", where("threshold", "suspect_after"))
+    by_contact = f"{LINK_NUMBERS['connected']} + ({silence} >= bool {SIDECAR} group_left () {limit})"
+    not_working = _numbered("raft_peer_link_state", "state", LINK_NUMBERS)
+    return f"({not_working} or on (cluster, job, instance, peer) {by_contact})"
+
+
+LINKS: Final = _links()
+"""What each sidecar itself observes on its link to each member."""
 
 
 def _limits() -> str:

@@ -34,6 +34,13 @@ STATE_NUMBERS: Final[dict[str, int]] = {
     "offline": 6,
 }
 """If the sidecars detect different states, the highest number is shown."""
+LINK_NUMBERS: Final[dict[str, int]] = {
+    "unknown": 0,
+    "connected": 1,
+    "no_answer": 2,
+    "refused": 3,
+    "no_connection": 4,
+}
 ROLE_NUMBERS: Final[dict[str, int]] = {
     "follower": 1,
     "candidate": 2,
@@ -93,6 +100,14 @@ def own_states() -> list[ValueMapping]:
     survivor = "up, no quorum"
     numbers = {"isolated": ISOLATED, survivor: SURVIVOR}
     return [*states(), *_by_number(numbers, {"isolated": palette.BAD, survivor: palette.GOOD})]
+
+
+def links() -> list[ValueMapping]:
+    """Show the number of a link's state as text."""
+    numbers = {word.replace("_", " "): number for word, number in LINK_NUMBERS.items()}
+    failed = dict.fromkeys(("refused", "no connection"), palette.BAD)
+    others = {"connected": palette.GOOD, "no answer": palette.DOUBTFUL, "unknown": palette.NEUTRAL}
+    return _by_number(numbers, failed | others)
 
 
 def roles() -> list[ValueMapping]:

@@ -62,6 +62,7 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_peer_judged_state_age_seconds",
     "raft_peer_silence_seconds",
     "raft_peer_last_contact_timestamp_seconds",
+    "raft_peer_link_state",
     "raft_peer_probes_total",
     "raft_peer_probe_failures_total",
     "raft_peer_probe_duration_seconds",

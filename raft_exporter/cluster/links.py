@@ -65,7 +65,7 @@ def observed_links(state: ClusterState, now: float) -> dict[str, dict[str, Obser
         unit = report.heartbeat_timeout or limits.unit
         silent_after = max(limits.suspect_after, unit * limits.policy.suspect_after)
         links[source] = _links(source, received.leader or report.leader, rows, received.at, silent_after)
-    if own := state.node.id:
+    if (own := state.node.id) is not None:
         leader = own if state.role(now) is Role.LEADER else state.node.leader_id
         links[own] = _links(own, leader, _own_rows(state, now), now, limits.suspect_after)
     return links

@@ -15,6 +15,7 @@ from raft_exporter import __version__
 from raft_exporter.cluster import readings
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
+from raft_exporter.cluster.links import LinkState, observed_links
 from raft_exporter.cluster.member import age
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.reports import ReceivedReport
@@ -195,12 +196,23 @@ class SightView(Struct, frozen=True):
     """The last contact of one node with one member, as that node's sidecar reports it.
 
     ``seen`` means that the contact was more recent than the threshold ``suspect_after`` at the time of the
-    report. ``refused`` means that the member's Raft port is closed.
+    report. ``refused`` means that the member's Raft port is closed. The contact can be one that the member's
+    own sidecar has passed on, so it does not show that the link works.
     """
 
     seen: bool
     silence_seconds: float
     refused: bool
+
+
+class LinkView(Struct, frozen=True):
+    """What one sidecar has itself observed on its link to one member's Raft port.
+
+    ``silence_seconds`` is the time since the link last worked, or since the sidecar began to watch it.
+    """
+
+    state: LinkState
+    silence_seconds: float
 
 
 class ReporterView(Struct, frozen=True):
@@ -214,6 +226,13 @@ class ReporterView(Struct, frozen=True):
     isolated: bool
     credible: bool
     sees: dict[str, SightView]
+    links: dict[str, LinkView] = {}
+    """The links that the sidecar observes, by the id of the member."""
+    recent: bool | None = None
+    """Whether ``links`` is up to date: the report is younger than ``gone_after``. Null up to version 0.8.0.
+
+    The limit is longer than for ``credible``, so that a late report does not make the links flicker.
+    """
 
 
 class CheckView(Struct, frozen=True):
@@ -638,7 +657,7 @@ def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[
     own = state.report(now)
     if own is not None:
         received[own.reporter] = ReceivedReport.of(own, state.thresholds, now)
-    credible = state.reports.credible(state.thresholds, now).keys()
+    credible, links = state.reports.credible(state.thresholds, now).keys(), observed_links(state, now)
     return tuple(
         ReporterView(
             id=reporter,
@@ -654,6 +673,11 @@ def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[
                 for peer, contact in sorted(latest.members.items())
                 if peer in state.members
             },
+            links={
+                peer: LinkView(link.state, link.seconds + max(now - link.at, 0.0))
+                for peer, link in sorted(links[reporter].items())
+            },
+            recent=now - latest.at < state.thresholds.gone_after,
         )
         for reporter, latest in sorted(received.items(), key=lambda item: names.get(item[0], item[0]))
     )

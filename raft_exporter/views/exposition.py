@@ -41,6 +41,7 @@ _FEW_WRITE_BOUNDS: Final = (0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
 
 _WHILE_ACTIVE: Final = {
     metrics.HEALTH_CHECK_ACTIVE.name,
+    metrics.PEER_LINK.name,
     metrics.PEER_OVERRIDE_ACTIVE.name,
     metrics.PEER_OVERRIDE_END.name,
 }

@@ -10,6 +10,7 @@ from msgspec.structs import asdict
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, Role
 from raft_exporter.cluster.histogram import BOUNDS
+from raft_exporter.cluster.links import LinkState, observed_links
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.override import FORCED, IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
@@ -25,6 +26,7 @@ REMOVED: Final = "removed"
 """The ``suffrage`` of a member that the cluster removed while it was offline."""
 
 _OF_PEERS: Final = [metric for metric in metrics.METRICS if metric.name.startswith("raft_peer_")]
+_UNOBSERVED: Final = "unknown"
 _STATES: Final = tuple(State)
 _FAILURES: Final = [outcome for outcome in Outcome if outcome is not Outcome.OK]
 _FEW_HEARTBEAT_BOUNDS: Final = (0.001, 0.005, 0.025, 0.1, 0.5, 2.5)
@@ -48,6 +50,7 @@ class MemberMetrics:
         rows: _Rows = {metric: [] for metric in _OF_PEERS}
         state, named, led_lately = self._state, self._named(now), self._led_lately(now)
         autopilot = dict(state.recent_opinion(now).autopilot)
+        links = observed_links(state, now).get(state.node.id or "", {})
         for peer, member in state.members.items():
             name = state.name_of(peer)
             view = member_view(state, peer, member.server.name if name == peer else name, now, wall)
@@ -58,6 +61,8 @@ class MemberMetrics:
                 rows[metrics.PEER_NAME].append(((peer, view.name), 1))
             if peer in autopilot:
                 rows[metrics.PEER_AUTOPILOT_HEALTHY].append(((peer,), autopilot[peer]))
+            if (link := links[peer].state if peer in links else _UNOBSERVED) is not LinkState.CONNECTED:
+                rows[metrics.PEER_LINK].append(((peer, link), 1))
             contact_age = member.contact_age(now)
             rows[metrics.PEER_LAST_CONTACT].append(
                 ((peer,), 0 if contact_age is None else wall - contact_age)

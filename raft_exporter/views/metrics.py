@@ -393,6 +393,13 @@ PEER_LAST_CONTACT: Final = Metric(
     "Unix time of the last contact with the member. 0 if there was none.",
     ("peer",),
 )
+PEER_LINK: Final = Metric(
+    "raft_peer_link_state",
+    _G,
+    "1 if this sidecar's own link to the member's Raft port is not known to work: no_connection, refused, "
+    "no_answer or unknown. After that state ends, 0 for five minutes, and then no series.",
+    ("peer", "state"),
+)
 PEER_HEARTBEATS: Final = Metric(
     "raft_peer_heartbeats_total",
     _C,

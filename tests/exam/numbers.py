@@ -35,6 +35,7 @@ NOT_COMPARED = {
         "raft_node_isolated",
         "raft_peer_abandoned",
         "raft_peer_flapping",
+        "raft_peer_link_state",
         "raft_peer_transitions_total",
     ),
     "The steps that measure an outage compare it with the writer.": ("raft_cluster_writes_blocked",),

@@ -10,6 +10,7 @@ import pytest
 from grafana.states import (
     ALL_ONLINE,
     ISOLATED,
+    LINK_NUMBERS,
     LOST_BY_SURVIVORS,
     NO_DATA,
     STATE_NUMBERS,
@@ -425,6 +426,24 @@ def test_the_survivors_view_appears_only_if_all_sidecars_are_alone(ask):
         "n3": lost,
     }
     assert ask(Cluster("orders", CUT_OFF, isolated=("n1",)), **where) == []
+
+
+def test_connectivity_shows_each_sidecars_own_links_although_all_members_are_online(ask):
+    of_n1 = 'cluster="orders", job="raft", instance="n1:19641"'
+    silence = {"n1": 0.3, "n2": 0.1, "n3": 9}
+    values = {
+        f'raft_exporter_threshold_seconds{{{of_n1}, threshold="suspect_after"}}': 2,
+        f'raft_peer_link_state{{{of_n1}, peer="n1", state="refused"}}': 0,
+        f'raft_peer_link_state{{{of_n1}, peer="n2", state="no_connection"}}': 1,
+    } | {
+        f'raft_peer_silence_seconds{{{of_n1}, peer="{peer}", source="any"}}': s for peer, s in silence.items()
+    }
+    matrix = ask(Cluster("orders", values=values), dashboard="raft-cluster", panel="Connectivity")
+    assert {(each.labels["from"], each.labels["to"]): each.value for each in matrix} == {
+        ("sidecar of n1", "n1"): LINK_NUMBERS["connected"],
+        ("sidecar of n1", "n2"): LINK_NUMBERS["no_connection"],
+        ("sidecar of n1", "n3"): LINK_NUMBERS["no_answer"],
+    }
 
 
 def test_the_view_of_an_isolated_node_is_only_in_the_matrix(ask):

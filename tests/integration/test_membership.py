@@ -13,6 +13,7 @@ pytestmark = pytest.mark.lab
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
     "raft_peer_abandoned",
     "raft_peer_autopilot_healthy",
+    "raft_peer_link_state",
     "raft_peer_name",
     "raft_peer_override_active",
     "raft_peer_override_end_timestamp_seconds",

@@ -332,6 +332,15 @@ def test_peer_metrics() -> None:
     assert scrape.value("raft_peer_transitions_total", peer="n2", to="online") == 1
 
 
+def test_only_a_link_that_is_not_known_to_work_has_a_series():
+    table = watched()
+    table.take(Configuration((*SERVERS, Server("n9", "z:1")), 5), NOW)
+    assert re.findall(r"^raft_peer_link_state.*", Scrape(table).text, re.MULTILINE) == [
+        'raft_peer_link_state{peer="n3",state="refused"} 1',
+        'raft_peer_link_state{peer="n9",state="unknown"} 1',
+    ]
+
+
 def test_only_an_abandoned_member_has_that_series():
     table = watched()
     table.members["n2"].abandoned = True

@@ -11,6 +11,7 @@ from rich.cells import cell_len
 from rich.console import Console
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import EntryKind
@@ -18,6 +19,7 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import (
     ClusterView,
     HealthView,
+    LinkView,
     NodeView,
     OverrideView,
     QuorumView,
@@ -362,9 +364,28 @@ def test_connectivity_table_shows_the_last_contact():
         ["n3 !", "0.30s", "0.30s", "0.30s"],
     ]
     assert lines[5:] == [
-        "! reports of n2 are ignored: isolated",
+        "! n2 is isolated: its reports do not count for the states",
         "! reports of n3 are ignored: last report 12s ago",
     ]
+
+
+def linked(peer, **states):
+    """Return a reporter with these links, whose ``sees`` has a recent contact with each member."""
+    links = {other: LinkView(state, 30.0) for other, state in states.items()}
+    return reporter(peer, dict.fromkeys(PLAIN[:3], FRESH), links=links, recent=True)
+
+
+def test_connectivity_shows_the_links_and_not_the_relayed_contacts():
+    reporters = linked("n1", n2=LinkState.NO_CONNECTION, n3=LinkState.NO_ANSWER), linked("n2")
+    assert [re.split(r"\s{2,}", line) for line in connectivity(*reporters)[2:4]] == [
+        ["n1", "-", "timeout 30s", "silent 30s"],
+        ["n2", "-", "-", "-"],
+    ]
+    assert "n2: from n1 timeout 30s, n2 unknown" in connectivity(*reporters, short=True)
+
+
+def test_a_single_node_that_cannot_connect_has_a_table():
+    assert "timeout 30s" in connectivity(linked("n1", n2=LinkState.NO_CONNECTION))[2]
 
 
 def test_missing_reports_are_listed():
@@ -510,9 +531,12 @@ def test_an_isolated_node_shows_no_lag_and_no_role_of_the_members_that_it_does_n
 
 
 @pytest.mark.parametrize("credible", [True, False])
-def test_a_contact_is_only_green_in_a_report_that_counts(credible):
+def test_a_contact_is_only_green_in_a_recent_report(credible):
     sees = {"n1": FRESH, "n2": FRESH}
-    reporters = reporter("n1", sees), reporter("n2", sees, credible=credible)
+    reporters = (
+        reporter("n1", sees),
+        reporter("n2", sees, credible=credible, age_seconds=0.2 if credible else 12.0),
+    )
     cluster = view(member("n1"), member("n2"), reporters=reporters)
     table = connectivity_table(cluster, {"n1": "n1", "n2": "n2"}, 80)[1]
     assert ("\x1b[32m" in drawn(table, colour=True)[-1]) == credible

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 
 from raft_exporter import __version__
 from raft_exporter.cluster.evidence import Report, Role, Server, Suffrage
+from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
@@ -34,6 +35,7 @@ from raft_exporter.views.cluster_view import (
     CheckView,
     ClusterView,
     HealthView,
+    LinkView,
     MemberView,
     NodeView,
     OverrideView,
@@ -117,6 +119,11 @@ def cluster(*members: MemberView) -> ClusterView:
         )
         for each in members
     }
+    failures = {True: LinkState.REFUSED, False: LinkState.NO_CONNECTION}
+    links = {
+        peer: LinkView(LinkState.CONNECTED if each.seen else failures[each.refused], each.silence_seconds)
+        for peer, each in sees.items()
+    }
     return ClusterView(
         version=__version__,
         node=NodeView(
@@ -138,7 +145,8 @@ def cluster(*members: MemberView) -> ClusterView:
         quorum=quorum_view([each.state for each in members], 7),
         members=(own, *rest),
         reporters=tuple(
-            ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees) for each in members
+            ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees, links=links, recent=True)
+            for each in members
         ),
         thresholds_seconds=_THRESHOLDS,
         health=HealthView("ok", (), leader=own.id, has_leader=True, headline="ok", effect="healthy"),

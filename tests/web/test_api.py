@@ -424,7 +424,7 @@ def test_the_documented_report_is_valid_and_complete():
             cluster_view.OverrideView,
             cluster_view.SilenceView,
         ),
-        *(cluster_view.ReporterView, cluster_view.SightView),
+        *(cluster_view.ReporterView, cluster_view.SightView, cluster_view.LinkView),
         *(Check, Checkup),
         *(Event, Events, ActiveOverride, ActiveOverrides, OverrideSet, OverrideCleared),
     ],

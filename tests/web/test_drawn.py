@@ -9,12 +9,13 @@ from msgspec.structs import replace
 from playwright.sync_api import expect
 
 from raft_exporter.cluster.evidence import Role, Suffrage
+from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
-from raft_exporter.views.cluster_view import BlindSpot, HealthView, SightView
+from raft_exporter.views.cluster_view import BlindSpot, HealthView, LinkView
 from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.recent_writes import RecentWrites
@@ -61,7 +62,7 @@ def lone():
     )
     reporters = (
         replace(view.reporters[0], credible=False, isolated=True),
-        replace(view.reporters[1], credible=False, age_seconds=90.0),
+        replace(view.reporters[1], credible=False, recent=False, age_seconds=90.0),
     )
     return replace(view, node=node, reporters=reporters, health=HealthView("ok", ()))
 
@@ -172,21 +173,46 @@ def drawn_links(page, view):
     return page.evaluate(draw, msgspec.to_builtins(view))
 
 
-def test_a_link_is_only_drawn_as_connected_with_evidence(show):
+def with_link(reporter, peer, state):
+    """Return a reporter whose own link to a member fails, while ``sees`` still has a relayed contact."""
+    return replace(reporter, links=reporter.links | {peer: LinkView(state, 30.0)})
+
+
+def test_each_direction_of_a_link_is_only_drawn_as_connected_with_evidence(show):
     page = show(THREE)[1].page
     first, second, third = THREE.reporters
-    cut = replace(second, sees=second.sees | {"n3": SightView(False, 30.0, False)})
-    old = replace(cut, credible=False, age_seconds=90.0)
-    dead = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
-    for view, expected in (
-        (THREE, ["ok", "ok", "ok"]),
-        (replace(THREE, reporters=(first, cut, third)), ["ok", "ok", "broken"]),
-        (replace(THREE, reporters=(first,)), ["ok", "ok", "unknown"]),
-        (replace(THREE, reporters=(first, old)), ["ok", "ok", "unknown"]),
-        (dead, ["ok", "down", "down"]),
-        (lone(), ["broken", "broken", "unknown"]),
+    cut, back = (with_link(*each, LinkState.NO_CONNECTION) for each in ((second, "n3"), (third, "n2")))
+    silent = with_link(second, "n3", LinkState.NO_ANSWER)
+    old = replace(cut, credible=False, recent=False, age_seconds=90.0)
+    of_n1 = {"n1 n2": "ok", "n1 n3": "ok"}
+    for reporters, expected in (
+        ((first, second, third), of_n1 | {"n2 n3": "ok"}),
+        ((first, cut, third), of_n1 | {"n2 to n3": "broken", "n3 to n2": "ok"}),
+        ((first, silent, third), of_n1 | {"n2 to n3": "silent", "n3 to n2": "ok"}),
+        ((first, cut, back), of_n1 | {"n2 n3": "broken"}),
     ):
-        assert drawn_links(page, view) == dict(zip(("n1 n2", "n1 n3", "n2 n3"), expected, strict=True))
+        assert drawn_links(page, replace(THREE, reporters=reporters)) == expected
+    unreported = {"n2 to n1": "unknown", "n3 to n1": "unknown", "n2 n3": "unknown"}
+    for view, kind in (
+        (replace(THREE, reporters=(first,)), "ok"),
+        (replace(THREE, reporters=(first, old)), "ok"),
+        (lone(), "broken"),
+    ):
+        assert drawn_links(page, view) == unreported | {"n1 to n2": kind, "n1 to n3": kind}
+    dead = cluster(member("n1"), member("n2"), member("n3", State.OFFLINE, Reason.REFUSED))
+    assert drawn_links(page, dead) == {"n1 n2": "ok", "n1 n3": "down", "n2 n3": "down"}
+
+
+def test_the_table_shows_the_link_and_not_a_relayed_contact(show):
+    first, second, third = THREE.reporters
+    failing = with_link(first, "n2", LinkState.NO_ANSWER), with_link(second, "n3", LinkState.NO_CONNECTION)
+    page = show(replace(THREE, reporters=(*failing, third)))[1].page
+    expect(page.locator("#connectivity [data-contact=failed]")).to_have_text(
+        ["30s, no answer", "30s, no connection"]
+    )
+    expect(page.locator("#problems li")).to_have_text(
+        ["n2 does not answer n1.", "n3 is unreachable from n2, but reachable from n1."]
+    )
 
 
 def test_the_names_in_the_drawing_differ_and_fit(show):
@@ -357,7 +383,7 @@ def test_an_isolated_node_is_shown_with_the_ignored_reporters(show):
     expect(page.locator("#tolerance")).to_have_text("unknown")
     expect(page.locator("#voters")).to_have_text("1 of 3 voters online, 2 unknown, quorum 2")
     for sentence in (
-        "Reports from n1 are ignored: it is isolated.",
+        "n1 is isolated, so its reports do not count for the states of the members.",
         "Reports from n2 are ignored: the last one is 1m30s old.",
         "No reports from n3.",
     ):
@@ -365,7 +391,10 @@ def test_an_isolated_node_is_shown_with_the_ignored_reporters(show):
 
 
 def test_ignored_reports_do_not_have_the_colour_of_a_contact(show):
-    reporters = (THREE.reporters[0], replace(THREE.reporters[1], credible=False, age_seconds=90.0))
+    reporters = (
+        THREE.reporters[0],
+        replace(THREE.reporters[1], credible=False, recent=False, age_seconds=90.0),
+    )
     page = show(replace(THREE, reporters=reporters))[1].page
     colour = "(cell) => getComputedStyle(cell).color"
     fresh, stale = (page.locator(f'[data-contact="{each}"]').first for each in ("ok", "ok ignored"))

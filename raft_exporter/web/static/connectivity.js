@@ -4,6 +4,12 @@ import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { duration, list, nameOf, shortNameOf, wholeDuration } from "./words.js";
 
 const MAX_MEMBERS = 7;
+/** For each state of a link that fails: the words in its cell, and the sentence in its tooltip. */
+const FAILURES = {
+  no_answer: ["no answer", "The member does not answer."],
+  refused: ["refused", "The Raft port refuses connections."],
+  no_connection: ["no connection", "Connections to the Raft port fail."],
+};
 
 /** Update the list of problems, and the table: a row for each sidecar, a column for each member. */
 export function drawConnectivity(view, reasons) {
@@ -40,40 +46,37 @@ function drawHeader(cell, scope, id) {
 
 /** Update one cell. `detected` is the member if this sidecar is the reporter: its detected state is in the tooltip. */
 function drawCell(cell, from, reporter, to, detected, reasons) {
-  const sight = reporter?.sees[to];
-  const contact = !sight ? "unknown" : sight.seen ? "ok" : "failed";
-  setAttribute(cell, "data-contact", reporter && !reporter.credible ? `${contact} ignored` : contact);
-  setText(cell, sight ? contactText(sight) : "-");
+  const link = reporter?.links[to];
+  const [words, failure] = FAILURES[link?.state] ?? [];
+  const contact = !link ? "unknown" : failure ? "failed" : "ok";
+  setAttribute(cell, "data-contact", reporter && !reporter.recent ? `${contact} ignored` : contact);
+  setText(cell, link ? [duration(link.silence_seconds), words].filter(Boolean).join(", ") : "-");
   const sentences = [
-    sight ? `${nameOf(from)}'s sidecar last reached ${nameOf(to)} ${duration(sight.silence_seconds)} ago.`
+    link ? `${nameOf(from)}'s sidecar last reached ${nameOf(to)} ${duration(link.silence_seconds)} ago.`
       : `${nameOf(from)}'s sidecar has no data about ${nameOf(to)}.`,
-    sight?.refused ? "The Raft port refuses connections." : "",
+    failure,
     detected ? `Detected state: ${detected.judged_state}, ${reasons[detected.reason] ?? detected.reason}.` : "",
     ignored(from, reporter),
   ];
   setAttribute(cell, "title", sentences.filter(Boolean).join(" "));
 }
 
-function contactText(sight) {
-  const age = duration(sight.silence_seconds);
-  if (sight.refused) return `${age}, refused`;
-  return sight.seen ? age : `${age}, no answer`;
-}
-
-/** Return which nodes do not reach a member, as a sentence. It is empty if all reach it. */
+/** Return which nodes do not reach a member, in sentences. The text is empty if all reach it. */
 export function unreachable(id, reporters) {
-  const others = reporters.filter((reporter) => reporter.credible && reporter.sees[id] && reporter.id !== id);
-  const names = (seen) => others.filter(({ sees }) => sees[id].seen === seen).map((reporter) => nameOf(reporter.id));
-  const [reached, failed] = [names(true), names(false)];
-  if (!failed.length) return "";
-  if (reached.length) return `${nameOf(id)} is unreachable from ${list(failed)}, but reachable from ${list(reached)}.`;
-  return `${nameOf(id)} is unreachable from ${failed.length > 3 ? "all other reporting nodes" : list(failed)}.`;
+  const others = reporters.filter((reporter) => reporter.recent && reporter.id !== id);
+  const names = (...states) => others.filter(({ links }) => states.includes(links[id]?.state)).map((each) => nameOf(each.id));
+  const [reached, silent, failed] = [names("connected"), names("no_answer"), names("refused", "no_connection")];
+  const from = failed.length > 3 && !reached.length && !silent.length ? "all other reporting nodes" : list(failed);
+  return [
+    failed.length && `${nameOf(id)} is unreachable from ${from}${reached.length ? `, but reachable from ${list(reached)}` : ""}.`,
+    silent.length && `${nameOf(id)} does not answer ${list(silent)}.`,
+  ].filter(Boolean).join(" ");
 }
 
 const noReports = (ids) => (ids.length ? `No reports from ${list(ids.map(nameOf))}.` : "");
 
 function ignored(id, reporter) {
-  if (!reporter || reporter.credible) return "";
-  const why = reporter.isolated ? "it is isolated" : `the last one is ${wholeDuration(reporter.age_seconds)} old`;
-  return `Reports from ${nameOf(id)} are ignored: ${why}.`;
+  if (!reporter || (reporter.recent && !reporter.isolated)) return "";
+  if (reporter.recent) return `${nameOf(id)} is isolated, so its reports do not count for the states of the members.`;
+  return `Reports from ${nameOf(id)} are ignored: the last one is ${wholeDuration(reporter.age_seconds)} old.`;
 }

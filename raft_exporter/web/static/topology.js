@@ -9,7 +9,9 @@ const MAX_NAMED = 9;
 /** A larger cluster has smaller dots, and no lines to members that are not online. */
 const MAX_SMALL = 5;
 const FAILED = new Set(["suspect", "stalled", "recovering", "offline"]);
-const LINKS = { ok: "connected", broken: "broken link", down: "member not online", unknown: "unknown" };
+const LINKS = { ok: "connected", broken: "can't connect", silent: "no answer", down: "member not online", unknown: "unknown" };
+const KINDS = { connected: "ok", no_answer: "silent", refused: "broken", no_connection: "broken" };
+const isFault = ({ kind }) => kind === "broken" || kind === "silent";
 
 /** Update the drawing. It shows the detected states: an override does not change what works. */
 export function drawTopology(view) {
@@ -20,17 +22,17 @@ export function drawTopology(view) {
     member, name: names[index], leads: member.id === health.leader, ...place(index, members.length),
   }));
   const reporters = new Map(view.reporters.map((reporter) => [reporter.id, reporter]));
-  const links = nodes.flatMap((from, index) => nodes.slice(index + 1).map((to) => (
-    { from, to, kind: kindOf(from.member, to.member, reporters, view.thresholds_seconds.suspect_after) }
-  ))).filter(({ kind }) => (large ? kind === "broken" : kind !== "down" || members.length <= MAX_SMALL));
+  const links = nodes.flatMap((one, index) => nodes.slice(index + 1).flatMap((other) => linksBetween(one, other, reporters)))
+    .filter((link) => (large ? isFault(link) : link.kind !== "down" || members.length <= MAX_SMALL));
+  const radius = large ? Math.min(10, 260 / members.length) : members.length > MAX_SMALL ? 16 : 20;
 
   const drawing = byId("drawing");
   const [lines, dots] = drawing.children;
-  updateChildren(lines, links, ({ from, to }) => `${from.member.id} ${to.member.id}`,
-    () => group("title", "path", "circle", "path"), drawLink);
+  updateChildren(lines, links, ({ from, to, oneWay }) => `${from.member.id} ${oneWay ? "to " : ""}${to.member.id}`,
+    () => group("title", "path", "path", "circle", "path"), (element, link) => drawLink(element, link, radius));
   updateChildren(dots, nodes, ({ member }) => member.id, () => group("title", "circle", "circle", "text", "text", "text"),
-    (element, node) => drawNode(element, node, large ? Math.min(10, 260 / members.length) : members.length > MAX_SMALL ? 16 : 20));
-  const sentences = [...nodes.map(nodeText), ...links.filter(({ kind }) => kind === "broken").map(linkText)];
+    (element, node) => drawNode(element, node, radius));
+  const sentences = [...nodes.map(nodeText), ...links.filter(isFault).map(linkText)];
   setAttribute(drawing, "aria-label", sentences.join(" "));
   drawing.toggleAttribute("hidden", members.length === 0);
   byId("no-members").hidden = members.length > 0;
@@ -39,18 +41,16 @@ export function drawTopology(view) {
     (item, kind) => setAttribute(item, "data-link", kind));
 }
 
-/** Return the state of a link. A sidecar runs on while its node is down, so its contacts alone do not prove a link. */
-function kindOf(one, other, reporters, maxAge) {
-  const states = [one.judged_state, other.judged_state];
-  const sights = [[one, other], [other, one]].map(([from, to]) => {
-    const reporter = reporters.get(from.id);
-    const seen = reporter?.sees[to.id]?.seen;
-    // An isolated node is not credible about the other members, but it knows that it does not reach them.
-    return reporter?.credible || (seen === false && reporter.age_seconds < maxAge) ? seen : undefined;
+/** Return one line if both directions between two members are alike, and else an arrow for each direction. */
+function linksBetween(one, other, reporters) {
+  // A sidecar runs on while its node is down, so its connections alone do not prove that the link carries anything.
+  if ([one, other].some(({ member }) => FAILED.has(member.judged_state))) return [{ from: one, to: other, kind: "down" }];
+  const [there, back] = [[one, other], [other, one]].map(([from, to]) => {
+    const reporter = reporters.get(from.member.id);
+    const link = reporter?.recent ? reporter.links[to.member.id] : null;
+    return { from, to, kind: KINDS[link?.state] ?? "unknown", oneWay: true };
   });
-  if (states.some((state) => FAILED.has(state))) return "down";
-  if (sights.includes(false)) return "broken";
-  return sights.includes(true) && !states.includes("unknown") ? "ok" : "unknown";
+  return there.kind === back.kind ? [{ ...there, oneWay: false }] : [there, back];
 }
 
 function place(index, count) {
@@ -69,17 +69,30 @@ function group(...tags) {
   return element;
 }
 
-const linkText = ({ from, to, kind }) => `${from.member.name} to ${to.member.name}: ${LINKS[kind]}.`;
+function linkText({ from, to, kind, oneWay }) {
+  const ends = oneWay ? `From ${from.member.name} to` : `Between ${from.member.name} and`;
+  return `${ends} ${to.member.name}: ${LINKS[kind]}.`;
+}
 
-function drawLink(element, link) {
-  const { from, to, kind } = link;
-  const [title, line, disc, cross] = element.children;
-  const [x, y] = [(from.x + to.x) / 2, (from.y + to.y) / 2];
+function drawLink(element, link, radius) {
+  const { from, to, kind, oneWay } = link;
+  const [title, line, head, disc, cross] = element.children;
+  const length = Math.hypot(to.x - from.x, to.y - from.y);
+  const [dx, dy] = [(to.x - from.x) / length, (to.y - from.y) / length];
+  /** Return the point at a distance from the start. An arrow keeps to the right, to leave room for the opposite one. */
+  const at = (along, aside = 0) => {
+    const right = aside + (oneWay ? 6 : 0);
+    return [from.x + dx * along - dy * right, from.y + dy * along + dx * right];
+  };
+  const tip = oneWay ? length - radius - 7 : length;
+  const [x, y] = at(length / 2);
+  const size = oneWay ? 3 : 4;
   setAttribute(element, "data-link", kind);
   setText(title, linkText(link));
-  setAttributes(line, { class: "line", d: `M${from.x} ${from.y}L${to.x} ${to.y}` });
-  setAttributes(disc, { class: "cut", cx: x, cy: y, r: 10 });
-  setAttributes(cross, { class: "cut", d: `M${x - 4} ${y - 4}l8 8m0 -8l-8 8` });
+  setAttributes(line, { class: "line", d: `M${at(0)}L${at(oneWay ? tip - 9 : tip)}` });
+  setAttributes(head, { class: "head", d: oneWay ? `M${at(tip)}L${at(tip - 10, 4.5)}L${at(tip - 10, -4.5)}z` : "" });
+  setAttributes(disc, { class: "cut", cx: x, cy: y, r: 2.5 * size });
+  setAttributes(cross, { class: "cut", d: `M${x - size} ${y - size}l${2 * size} ${2 * size}m0 ${-2 * size}l${-2 * size} ${2 * size}` });
 }
 
 function caption({ member, leads }) {
