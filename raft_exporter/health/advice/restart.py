@@ -25,7 +25,7 @@ from raft_exporter.health.checks.needs import LEADERS_REPORT, LOGS
 from raft_exporter.health.checks.node import SEAL_FAILING
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.inputs.signs import Failure
-from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.inputs.templates import IF_SAFE, TemplateContext, for_system
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -101,7 +101,7 @@ class _Restart:
             reasons=reasons and (*reasons, *self._after_full_disk()),
             leader=peer == self.verdict.leader,
             away_seconds=kept / growth if growth else None,
-            urgent=self._worded(first).step if first and first.peer == peer else "",
+            urgent=self._urgent(first, is_safe=not reasons) if first and first.peer == peer else "",
             reserved=not not_reserved if uses_reports else None,
             not_reserved=not_reserved,
             address=state.members[peer].server.address,
@@ -124,7 +124,16 @@ class _Restart:
         return [member.server.id for member in self.state.members.voters if member.server.id != self.peer]
 
     def _worded(self, problem: Problem) -> Problem:
-        return worded(problem, self.state, self.health.sidecar)
+        others = [each.present for each in (*self.verdict.problems, *self.verdict.pending)]
+        return worded(problem, self.state, self.health.sidecar, others)
+
+    def _urgent(self, first: Problem, *, is_safe: bool) -> str:
+        """Return the advice for the leader that must restart first.
+
+        The notification makes a restart depend on this answer. After a yes, that condition is left out.
+        """
+        step, condition = self._worded(first).step, for_system(IF_SAFE, self.health.sidecar.instance)
+        return step.replace(f" {condition}", "") if is_safe else step
 
     def _why_not_reserved(self) -> str:
         """Return why the next restart is not reserved for ``peer``. Empty if it is reserved."""

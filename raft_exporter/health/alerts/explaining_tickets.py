@@ -11,6 +11,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from raft_exporter.health.checks import causes, leader, members, node, quorum
+from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.problems.problem import Phase, Problem
 
 _TICKETS: Final = (
@@ -43,11 +44,15 @@ AFTER_TICKET: Final = {
     quorum.QUORUM_AT_RISK.name: "Do not restart {others} until {member} {is} back.",
     quorum.QUORUM_LOST.name: f"Start any voter that is down. {{unseal_too}} {quorum.LAST_RESORT}",
     leader.NO_LEADER.name: leader.NO_LEADER.step,
+    leader.LEADER_UNRESPONSIVE.name: f"If you can't free space, stop it with kill -9 {IF_SAFE}.",
 }
 """The critical checks whose notification can take over the advice of a ticket that explains them.
 
-The value for each check is the sentences that are added after that advice.
+The value for each check is the sentences that are added after that advice. Any other page takes over only the
+ticket's cause. For example, the first step for a stalled leader is to kill it, even if its disk is full.
 """
+_OF_LEADER: Final = (leader.LEADER_UNRESPONSIVE, leader.LEADER_STALLED, leader.APPLY_STALLED)
+"""The pages about a leader that takes no writes. Only the leader's own full disk can explain them."""
 
 
 def explaining_ticket(page: Problem, problems: Iterable[Problem]) -> Problem | None:
@@ -55,7 +60,12 @@ def explaining_ticket(page: Problem, problems: Iterable[Problem]) -> Problem | N
 
     The page then takes over that ticket's cause, and its advice on what to do first.
     """
-    if page.check.name not in AFTER_TICKET or page.abandoned or page.phase is Phase.UNVERIFIED:
+    if page.abandoned or page.phase is Phase.UNVERIFIED:
+        return None
+    if page.check in _OF_LEADER and page.cause in {None, *leader.SYMPTOMS}:
+        full_disks = (each for each in problems if each.key == (node.DISK_FULL.name, page.peer))
+        return next((each for each in full_disks if each.phase is not Phase.UNVERIFIED), None)
+    if page.check in _OF_LEADER or page.check.name not in AFTER_TICKET:
         return None
     tickets = (each for each in problems if _is_about(each, page) and _knows_more(each, page))
     return min(tickets, key=lambda each: (_TICKETS.index(each.check), each.peer), default=None)

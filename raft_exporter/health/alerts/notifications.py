@@ -40,6 +40,8 @@ from raft_exporter.health.voters.standing import Absence
 
 WRITES_WORK: Final = "Writes still work"
 _MAY_BE_BLOCKED: Final = "Writes may be blocked."
+_ARE_BLOCKED: Final = "Writes are blocked."
+_NO_TOLERANCE: Final = "The failure tolerance is 0."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
@@ -113,7 +115,9 @@ def notices_of(
     notices = Notices(
         problems=_with_parts([with_writes(problem, verdict, size) for problem in finished(verdict.problems)]),
         pending=tuple(with_writes(problem, verdict, size) for problem in finished(verdict.pending)),
-        suspected=_with_parts([*map(_as_suspicion, finished(verdict.suspected))]),
+        suspected=_with_parts(
+            [_if_blocked(_as_suspicion(problem), verdict) for problem in finished(verdict.suspected)]
+        ),
     )
     if reaches_only_api(state, now, is_remote=sidecar.is_remote):
         return Notices(*(tuple(map(_from_afar, problems)) for problems in astuple(notices)))
@@ -179,12 +183,18 @@ def worded(
     words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
     what = what_is_wrong(present, words)
     step = present.mixed_step or check.step_for(present.cause, words, abandoned=problem.abandoned)
+    explanation = ""
     if ticket := explaining_ticket(present, others):
-        advice = ticket.check.step_for(ticket.cause, about(ticket), abandoned=ticket.abandoned)
-        step = f"{advice} {words.text(AFTER_TICKET[check.name])}"
+        if check.name in AFTER_TICKET:
+            advice = ticket.check.step_for(ticket.cause, about(ticket), abandoned=ticket.abandoned)
+            step = f"{advice} {words.text(AFTER_TICKET[check.name])}"
         cause = what_is_wrong(ticket, about(ticket))
         if cause not in what and about(ticket).text(FULL_DISK.summary) not in what:
-            detail = f"{cause} {detail}".strip()
+            # A title that lists the missing voters has no room for a further cause.
+            if check.meaning.about_voters:
+                detail = f"{cause} {detail}".strip()
+            else:
+                explanation = f" {cause}"
     history = (
         _with_update(what_is_wrong(problem, about(problem)), what, check.summary) if problem.latest else what
     )
@@ -207,8 +217,9 @@ def worded(
         problem,
         peer_label=problem.peer or introduced.id,
         name=state.name_of(problem.peer) if problem.peer else introduced.name or _new_host(present, sidecar),
-        title=check.title(what, _MAY_BE_BLOCKED if may_lead and check is QUORUM_AT_RISK else effect),
-        summary=f"{history} {detail}".strip(),
+        title=check.title(what, _MAY_BE_BLOCKED if may_lead and check is QUORUM_AT_RISK else effect)
+        + explanation,
+        summary=f"{history}{explanation} {detail}".strip(),
         text=detail,
         effect=effect,
         step=for_system(step, sidecar.instance),
@@ -286,6 +297,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
     ``size`` is the number of voters that the cluster should have.
     """
+    problem = _if_blocked(problem, verdict)
     if problem.check.affects_writes or problem.check.delivery.omits_writes_sentence:
         return problem
     sentence, effect = if_no_writes(verdict), ""
@@ -298,6 +310,22 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
             sentence += " The failure tolerance may be 0."
     text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()
     return replace(problem, text=text, effect=effect)
+
+
+def _if_blocked(problem: Problem, verdict: Verdict) -> Problem:
+    """Return a problem whose texts agree with the record of writes, if that says that writes are blocked.
+
+    A check's own sentence about writes is only what that check can prove. For example, "Writes may be
+    blocked" becomes "Writes are blocked". "One more failure stops writes" is out of date, too.
+    """
+    if verdict.writes.work is not False:
+        return problem
+    title, summary, effect = (
+        text.replace(_MAY_BE_BLOCKED, _ARE_BLOCKED)
+        for text in (problem.title, problem.summary, problem.effect)
+    )
+    title = title.replace(QUORUM_AT_RISK.stated_effect, _NO_TOLERANCE)
+    return replace(problem, title=title, summary=summary, effect=effect)
 
 
 def if_no_writes(verdict: Verdict) -> str:

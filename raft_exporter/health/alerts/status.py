@@ -186,7 +186,7 @@ def _doubts_about_writes(
             "Run raft-exporter health on the hosts of the other voters. If they can't return, run "
             "raft-exporter recovery-plan."
         )
-    if verdict.writes.probes.suspected_since is not None:
+    if verdict.writes.work is None and verdict.writes.probes.suspected_since is not None:
         yield Doubt(_SUSPECTED)
     if verdict.writes.work is None and verdict.writes.inference.work:
         yield Doubt(STILL_SLOW)

@@ -259,6 +259,8 @@ PROBES_FAIL: Final = Cause(
     effect="Writes are blocked.",
     restart_helps=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
+SYMPTOMS: Final = (_AUDIT, _API_DOWN, _NO_COMMITS, PROBES_FAIL)
+"""The causes of ``leader_unresponsive`` that say how the leader fails, and only guess why."""
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, restart_helps=False)  # existing connections still carry writes
     for sign, cause in (causes.BY_SIGN | causes.OF_API_CERTIFICATE).items()

@@ -1,0 +1,84 @@
+"""A page names the cause that the sidecars have observed, and agrees with the record of writes."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import RequestServed, WriteResult
+from tests.cluster.story import names_all, unanswered
+from tests.health.alerts.profiles import KEYS
+from tests.health.sidecars import ProbingSidecars, Sidecars
+
+
+def unserved(*full, **settings):
+    """The leader n1 fails each request, and the disks of the ``full`` members are full."""
+    sidecars = Sidecars(writes=True).configure(profile=KEYS, **settings)
+    for node in full:
+        sidecars.configure(node, free_disk=0)
+    for second in range(16):
+        sidecars.evidence["n1"] = [RequestServed(served=False, waiting=float(second))]
+        sidecars.run(1)
+    return sidecars
+
+
+def pages(sidecars, check="leader_unresponsive"):
+    return [story.health.exported.series[check, "n1"].problem for story in sidecars.stories.values()]
+
+
+def test_the_page_names_the_leaders_full_disk_in_place_of_a_guess():
+    for page in pages(unserved("n1")):
+        assert page.title == "Writes are blocked. The leader n1 is not serving requests. n1's disk is full."
+        assert "n1's disk is full" in page.summary
+        assert (page.step.startswith("Free up disk space on n1"), "audit" in page.step) == (True, False)
+
+
+def test_a_followers_full_disk_does_not_explain_the_leader():
+    for page in pages(unserved("n3")):
+        assert page.title == "Writes are blocked. The leader n1 is not serving requests."
+        assert page.step.startswith("Check each audit device")
+
+
+def test_a_full_disk_does_not_replace_another_observed_cause():
+    sidecars = Sidecars(writes=True).configure("n1", free_disk=0)
+    sidecars.block("n1", ways=("in",))
+    assert not any("disk" in page.title + page.step for page in pages(sidecars.run(25)))
+
+
+def test_a_stalled_leader_with_a_full_disk_is_still_to_be_killed_first():
+    sidecars = Sidecars().configure("n1", free_disk=0)
+    sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
+    for page in pages(sidecars.run(20), "leader_stalled"):
+        assert names_all(page.title, "stalled", "n1's disk is full")
+        assert page.step.startswith("Run kill -9")
+
+
+@pytest.mark.parametrize("instance", ["", "vault"])
+def test_a_yes_of_safe_to_restart_does_not_refer_to_that_command(instance):
+    advice = unserved("n1", instance=instance).advice("n2", "n1")
+    assert advice.safe
+    assert advice.urgent.startswith("Free up disk space")
+    assert advice.urgent.endswith("stop it with kill -9.")
+
+
+def test_a_refused_restart_keeps_its_condition():
+    advice = unserved("n1", "n3").advice("n2", "n1")
+    assert (advice.safe, "safe-to-restart allows it" in advice.urgent) == (False, True)
+
+
+def test_a_page_does_not_warn_of_the_next_failure_while_writes_are_blocked():
+    sidecars = ProbingSidecars()
+    sidecars.dead = {"n3"}
+    page = (
+        sidecars.run(20).all_probes(WriteResult.FAILED).run(8)["n1"].health.ledger.open["quorum_at_risk", ""]
+    )
+    assert (
+        f"{page.title} {page.text}"
+        == "The failure tolerance is 0. n3 is down. Writes through most servers fail."
+    )
+
+
+def test_a_suspicion_does_not_doubt_an_outage_that_the_probes_measure():
+    sidecars = ProbingSidecars().run(10).all_probes(WriteResult.FAILED)
+    for node, story in sidecars.stories.items():
+        sidecars.status[node], story.table.inputs.up["node"] = None, False
+    page = sidecars.run(65)["n1"].health.exported.series["writes_unknown", ""].problem
+    assert page.title.startswith("Writes are blocked.")
+    assert "may be blocked" not in page.summary
