@@ -5,7 +5,7 @@ from __future__ import annotations
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
 from grafana import palette, panels, promql, states, tables
-from grafana.layout import NEEDS_TELEMETRY, collapsed, dashboard
+from grafana.layout import collapsed, dashboard
 from grafana.panels import Built, Size, Words
 from grafana.problems import reported
 from grafana.promql import (
@@ -24,7 +24,7 @@ from grafana.tables import Column
 _BY_NODE = "{{cluster}} {{reporter}}"
 _NO_SIDECAR = "no sidecar answers"
 _FROM_STATUS = "No node reports it. If the server has ACLs, its sidecar needs a token."
-_NEEDS_TIMERS = "telemetry or the Go observer. rqlite has neither."
+_NEEDS_TIMERS = "a token, telemetry or the Go observer. A Vault standby needs telemetry. rqlite has none."
 _SILENT = 5
 """Seconds without an answer of the main loop, after which its last report is too old."""
 
@@ -68,7 +68,7 @@ def build() -> Dashboard:
     begun.with_row(collapsed("Size of the data", *_sizes()))
     return begun.with_row(
         collapsed(
-            f"Load, commits and writes {NEEDS_TELEMETRY}",
+            "Load, commits and writes",
             _saturation("main", "main loop"),
             _saturation("fsm", "state machine"),
             *_operation("commit", "Commits", "Commit latency on the leader."),

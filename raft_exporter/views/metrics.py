@@ -158,7 +158,8 @@ NODE_OPERATIONS: Final = Metric(
     "raft_node_operations_total",
     _C,
     "Operations of the node, as hashicorp/raft measures them. commit: commits of this node as leader. "
-    "store_logs: writes to the log store.",
+    "store_logs: writes to the log store. Without telemetry, it grows every 10 s, and not on a Vault "
+    "standby.",
     ("operation",),
 )
 NODE_OPERATION_SECONDS: Final = Metric(

@@ -59,9 +59,13 @@ _OF_STATISTICS: Final = (
     *("raft_node_disk_free_bytes", "raft_node_data_bytes", "raft_node_leader_silence_seconds"),
     *("raft_cluster_leader_term", "raft_peer_term", "raft_peer_last_log_index"),
 )
+OF_TIMERS: Final = (
+    *("raft_node_operations_total", "raft_node_operation_seconds_total"),
+    "raft_node_thread_saturation",
+)
 OF_TELEMETRY: Final = (
-    *("raft_node_operations_total", "raft_node_operation_seconds_total", "raft_node_operation_p99_seconds"),
-    *("raft_node_thread_saturation", "raft_peer_heartbeats_total", "raft_peer_heartbeat_duration_seconds"),
+    *("raft_node_operation_p99_seconds", "raft_peer_heartbeats_total"),
+    "raft_peer_heartbeat_duration_seconds",
 )
 
 OF_WRITE_PROBE: Final = (
@@ -218,7 +222,7 @@ class Adapter(ABC):
         needs.LOGS: Condition.ALWAYS,
         needs.LEADER: Condition.ALWAYS,
         needs.COMMITS: Condition.TOKEN,
-        needs.COMMIT_TIMES: Condition.TELEMETRY,
+        needs.COMMIT_TIMES: Condition.TOKEN,
         needs.REQUESTS: Condition.ALWAYS,
         needs.DISK: Condition.TOKEN,
         needs.EXPECTED_VOTERS: Condition.EXPECTED_VOTERS,
@@ -231,7 +235,7 @@ class Adapter(ABC):
     The table in docs/systems.md is generated from this and from ``check_conditions``.
     """
     exports: ClassVar[dict[str, Condition]] = {
-        **dict.fromkeys(_OF_STATISTICS, Condition.TOKEN),
+        **dict.fromkeys((*_OF_STATISTICS, *OF_TIMERS), Condition.TOKEN),
         **dict.fromkeys(OF_TELEMETRY, Condition.TELEMETRY),
         # The heartbeat metrics need a token as well as the telemetry, because the telemetry names the members
         # by their ids.

@@ -18,6 +18,7 @@ from raft_exporter.runtime.text import version_or_empty
 from raft_exporter.sources.node_api.adapter import (
     FORWARDING,
     OF_TELEMETRY,
+    OF_TIMERS,
     Adapter,
     Condition,
     OptionalHint,
@@ -94,7 +95,7 @@ class RqliteAdapter(Adapter):
         needs.COMMIT_TIMES: Condition.NEVER,
         needs.REQUESTS: Condition.TOKEN,
     }
-    exports = Adapter.exports | dict.fromkeys(OF_TELEMETRY, Condition.NEVER)
+    exports = Adapter.exports | dict.fromkeys((*OF_TIMERS, *OF_TELEMETRY), Condition.NEVER)
     # rqlite's API hangs whenever its state machine does, so it can't report a hung state machine.
     check_conditions = Adapter.check_conditions | {
         FOLLOWER_LAGGING.name: Condition.TOKEN,
