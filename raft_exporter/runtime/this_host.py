@@ -21,15 +21,18 @@ def is_this_host(host: str) -> bool:
         address = ipaddress.ip_address(host)
     except ValueError:
         return host.lower() == "localhost" or _is_own_name(host.lower(), socket.gethostname().lower())
-    # The address belongs to this host if the kernel also chooses it as the source address of a connection to
-    # it. Binding to the address would not prove that: with net.ipv4.ip_nonlocal_bind, a socket can be bound
-    # to the addresses of other hosts too.
+    # The address belongs to this host if it can be the source address of a connection to itself. Binding
+    # alone would not prove that: with ip_nonlocal_bind, a socket can be bound to the addresses of other hosts
+    # too. With IPv4, the connection then fails.
     try:
         with socket.socket(
             socket.AF_INET6 if address.version == 6 else socket.AF_INET, socket.SOCK_DGRAM
         ) as sock:
+            # Without this, IPv4 chooses the first address of the subnet, even for a second one of this host.
+            if address.version == 4 and not address.is_multicast:
+                sock.bind((host, 0))
             sock.connect((host, _DISCARD))
-            return address.is_loopback or ipaddress.ip_address(sock.getsockname()[0]) == address
+            return ipaddress.ip_address(sock.getsockname()[0]) == address
     except OSError:
         return False
 

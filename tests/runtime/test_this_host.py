@@ -9,6 +9,7 @@ from raft_exporter.runtime.this_host import is_this_host
     ("name", "own", "others"),
     [
         ("vault-1", ["127.0.0.1"], ["192.0.2.1", "2001:db8::1"]),
+        ("vault-1", ["127.0.0.2"], ["224.0.0.1"]),  # like a second address, it is not the default source
         ("vault-1", ["localhost", "LocalHost"], ["localhost.example.net"]),
         ("vault-1", ["vault-1", "vault-1.vault-internal"], ["vault-10", "vault-2.vault-internal"]),
         ("vault-1", ["VAULT-1.example.net"], [""]),
