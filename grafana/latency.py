@@ -53,7 +53,7 @@ def _write_latency() -> Built:
             f"{_NEEDS_WRITE_PROBE} It is also empty while all writes fail.",
         ),
         Size(24, 8),
-        (each_node(f"{seconds} / ({writes} > 0)"), _BY_NODE),
+        (each_node(f"{seconds} / ({writes} > 0)", f"{writes} > 0"), _BY_NODE),
         unit="s",
     )
 

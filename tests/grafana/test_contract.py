@@ -62,7 +62,11 @@ def test_every_selected_label_exists(dashboard):
 def test_every_metric_is_on_a_panel_or_an_exception():
     on_panels = [query for name in names() for query in queries(load(name)) if query.origin == "panel"]
     drawn = {metric for query in on_panels for metric in used(query)}
-    missing = {metric.name for metric in METRICS if not {metric.name, f"{metric.name}_bucket"} & drawn}
+    missing = {
+        metric.name
+        for metric in METRICS
+        if drawn.isdisjoint(f"{metric.name}{suffix}" for suffix in ("", "_bucket", "_sum"))
+    }
     assert missing == ON_NO_PANEL
 
 

@@ -63,5 +63,5 @@ function commitRate(index) {
   if (index === null) return "";
   commits = [...commits.filter(({ at }) => now - at <= MAX_RATE_SECONDS), { at: now, index }];
   const seconds = now - commits[0].at;
-  return seconds < MIN_RATE_SECONDS ? "" : `${((index - commits[0].index) / seconds).toFixed(1)} commits per second`;
+  return seconds < MIN_RATE_SECONDS ? "" : `${((index - commits[0].index) / seconds).toFixed(1)} commits/s`;
 }
