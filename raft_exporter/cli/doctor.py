@@ -5,6 +5,7 @@ from __future__ import annotations
 import socket
 import sys
 from collections.abc import Iterator, Sequence
+from functools import partial
 from typing import BinaryIO, Final
 
 import click
@@ -15,13 +16,13 @@ from rich.table import Table
 from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import from_files, from_sidecar
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
-from raft_exporter.cli.diagnosis.log_file import file_log
-from raft_exporter.cli.diagnosis.log_lines import ServerLog
+from raft_exporter.cli.diagnosis.log_file import LogFile
 from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
-from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services
+from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services, named_service
 from raft_exporter.cli.host_sidecars import is_on_host
 from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
@@ -57,44 +58,48 @@ def doctor(
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
     checks, but the journal only during a problem, and for an hour after it.
     """
-    log = _read(log_file) if log_file and not no_log else None
+    log_file = None if no_log else log_file
     is_brief = sys.stdout.isatty() and not show_all
     try:
         client = sidecars.one()
         checkup = client.checkup()
     except ClientError:
-        show_sections(*_without_sidecar(sidecars, unit, log, no_log=no_log, is_brief=is_brief))
+        show_sections(*_without_sidecar(sidecars, unit, log_file, no_log=no_log, is_brief=is_brief))
         raise
     server = checkup.server or checkup.troubled
     is_here = server is not None and is_local_url(client.url) and server.host == socket.gethostname()
     context = from_sidecar(client, is_beside_server=is_here)
     diagnosis = Diagnosis(context, is_troubled=checkup.troubled is not None)
-    diagnosis.log, elsewhere = log, _log_elsewhere(server, client, is_here=is_here) if server else []
+    elsewhere = _log_elsewhere(server, client, is_here=is_here) if server else []
     if server and not elsewhere:
-        diagnosis.read_host(_service(server, unit, client.system, checkup.checks), with_journal=not no_log)
+        service = _service(server, unit, client.system, checkup.checks)
+    else:
+        service = named_service(server.command if server else "", unit)
+    if log_file:
+        diagnosis.log = _read(log_file, [service], diagnosis.times.began).log_of(service, diagnosis.times)
+    if server and not elsewhere:
+        diagnosis.read_host(service, with_journal=not no_log)
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
     has_problem = diagnosis.has_problem
     verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
     if is_brief:
         verdict += _summary(checks)
-    before = [
-        diagnosis.answer(client.system, is_brief=is_brief) if has_problem else verdict,
-        diagnosis.changes(is_brief=is_brief),
-    ]
+    first = diagnosis.answer(client.system, is_brief=is_brief) if has_problem else verdict
     after: list[Section] = [verdict] * has_problem
     after += [*([] if is_brief else _other_checks(checks)), [*other_systems(sidecars, client, "doctor")]]
+    changes = diagnosis.changes(room_beside(first, *after, has_problem=has_problem) if is_brief else None)
     of_log: Section = []
-    if log or (server and not no_log and (has_problem or sys.stdout.isatty())):
-        fits = room_beside(*before, *after, has_problem=has_problem) if is_brief else None
-        of_log = diagnosis.log_excerpt(fits) if log or not elsewhere else elsewhere
-    show_sections(*before, of_log, *after)
+    if log_file or (server and not no_log and (has_problem or sys.stdout.isatty())):
+        fits = room_beside(first, changes, *after, has_problem=has_problem) if is_brief else None
+        of_log = diagnosis.log_excerpt(fits) if log_file or not elsewhere else elsewhere
+    show_sections(first, changes, of_log, *after)
     if any(each.ok is False for each in checks):
         sys.exit(1)
 
 
-def _read(file: BinaryIO) -> ServerLog:
+def _read(file: BinaryIO, services: Sequence[HostService], began: float) -> LogFile:
     try:
-        return file_log(file, str(getattr(file, "name", "<stdin>")))
+        return LogFile(file, str(getattr(file, "name", "<stdin>")), services, began)
     except (OSError, ValueError) as error:
         raise click.BadParameter(str(error), param_hint="--log-file") from error
 
@@ -115,22 +120,25 @@ def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequ
 
 
 def _without_sidecar(
-    sidecars: SidecarChoice, unit: str | None, log: ServerLog | None, *, no_log: bool, is_brief: bool
+    sidecars: SidecarChoice, unit: str | None, log_file: BinaryIO | None, *, no_log: bool, is_brief: bool
 ) -> Iterator[Section]:
     """Yield the sections about each server on this host, for the case that the sidecar does not answer."""
     services = []
     if sidecars.url is None or is_on_host(sidecars.url):
         services = [find_service("", unit)] if unit else known_services(sidecars.system)
-    for service in services or [HostService("")] * bool(log):
-        diagnosis = Diagnosis(from_files(sidecars.system or service.program), is_troubled=True)
-        diagnosis.log = log
+    shown = services or [named_service(profile_of(sidecars.system).command, unit)] * bool(log_file)
+    diagnoses = [Diagnosis(from_files(sidecars.system or each.program), is_troubled=True) for each in shown]
+    log = _read(log_file, shown, max(each.times.began for each in diagnoses)) if log_file else None
+    for service, diagnosis in zip(shown, diagnoses, strict=True):
+        diagnosis.log = log.log_of(service, diagnosis.times) if log else None
         if services:
             diagnosis.read_host(service, with_journal=not no_log)
         yield [f"This is about {service.program}."] * (len(services) > 1)
-        yield from (before := [diagnosis.answer("", is_brief=is_brief), diagnosis.changes(is_brief=is_brief)])
+        yield (answer := diagnosis.answer("", is_brief=is_brief))
+        room = partial(room_beside, answer, has_problem=True, servers=len(shown))
+        yield (changes := diagnosis.changes(room() if is_brief else None))
         if not no_log:
-            fits = room_beside(*before, has_problem=True, servers=len(services) or 1) if is_brief else None
-            yield diagnosis.log_excerpt(fits)
+            yield diagnosis.log_excerpt(room(changes) if is_brief else None)
 
 
 def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bool) -> Section:

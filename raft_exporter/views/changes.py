@@ -27,6 +27,13 @@ class Change(NamedTuple):
     text: str
     is_fault: bool = False
     """Whether the change is a fault, such as a full disk, which routine work does not cause."""
+    is_major: bool = False
+    """Whether the change replaces the cluster's data or members, as a restore or a recovery does."""
+
+    @property
+    def weight(self) -> tuple[bool, float]:
+        """The order in which changes are dropped from a short list: routine ones first, and then old ones."""
+        return self.is_fault or self.is_major, self.at
 
 
 def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
@@ -40,15 +47,14 @@ def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
 def latest(found: Iterable[Change], limit: int) -> list[Change]:
     """Return at most ``limit`` changes. A repeated change appears once, with its last time and its count.
 
-    If there are too many changes, faults such as a full disk take precedence over other changes, and newer
-    changes over older ones.
+    If there are too many changes, those with the least ``weight`` are left out.
     """
     ordered = sorted(found)
     counts = Counter(each.text for each in ordered)
     last = {each.text: each for each in ordered}.values()
     return [
         each._replace(text=f"{each.text} ({counts[each.text]} times)") if counts[each.text] > 1 else each
-        for each in sorted(last, key=lambda each: (each.is_fault, each.at))[-limit:]
+        for each in sorted(last, key=lambda each: each.weight)[-limit:]
     ]
 
 

@@ -10,6 +10,8 @@ import socket
 import subprocess
 import sys
 import time
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -17,11 +19,13 @@ import requests
 from msgspec.structs import replace
 
 from raft_exporter.cli.diagnosis import host, host_state, log_file, programs, restarts, service
+from raft_exporter.cli.diagnosis.log_lines import ProblemTimes
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Check, Event, Events
 from raft_exporter.views.cluster_view import HealthView
 from tests.cli import commands
 from tests.cli.commands import API, answer, run
+from tests.cli.diagnosis.logs import RECOVERY, SEALED
 from tests.cluster.story import examples
 from tests.web.fake_sidecar import offline_check
 
@@ -67,6 +71,7 @@ esac
 STARTED, STOPPING = ({"MESSAGE_ID": each} for each in (restarts._UNIT_STARTED, restarts._UNIT_STOPPING))
 EXIT = {"COMMAND": "ExecStart", "EXIT_CODE": "exited", "EXIT_STATUS": "1"}
 HEALTHY = HealthView("ok", (), effect="healthy")
+ANY_SERVER = service.HostService("")
 TIME = "2027-01-01T10:00:00.000Z"
 
 
@@ -302,7 +307,7 @@ def test_a_pipe_that_stays_open_yields_what_it_has(monkeypatch):
     reader, writer = os.pipe()
     with open(reader, "rb") as source, open(writer, "wb", buffering=0) as sink:
         sink.write(b"cause\n")
-        log = log_file.file_log(source, "-")
+        log = log_file.LogFile(source, "-", [ANY_SERVER]).log_of(ANY_SERVER, ProblemTimes())
     assert ([line.text for line in log.excerpt.last], log.timed_out) == (["cause"], True)
 
 
@@ -343,7 +348,7 @@ def test_a_silent_pipe_names_the_timeout(monkeypatch):
         open(writer, "wb"),
         pytest.raises(ValueError, match="no lines within 4 s"),
     ):
-        log_file.file_log(source, "-")
+        log_file.LogFile(source, "-", [ANY_SERVER])
 
 
 def test_journalctl_is_told_not_to_colour_its_json(monkeypatch):
@@ -429,6 +434,93 @@ def test_an_incident_fits_on_one_screen_with_its_cause_and_each_failing_check(do
     assert (lines[0], lines[2].strip()) == ("! Needs attention", "Start the node.")
     assert "".join(lines).count("FAIL") == 5
     assert any(re.fullmatch(r"    \.\.\..*: read-only file system", line) for line in lines)
+
+
+def outage(since_seconds):
+    """Return a critical problem, beside a ticket that has been open for a week."""
+    ticket = replace(offline_check("n2"), since_seconds=7 * 86_400.0, severity="warning")
+    page = replace(offline_check("n3"), since_seconds=since_seconds, severity="critical")
+    return HealthView("critical", (page, ticket))
+
+
+def failing(count):
+    """Return checks that need two rows each."""
+    return [Check(f"failing {word}", False, "broken", f"repair {word}") for word in WORDS[:count]]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_full_screen_keeps_the_reason_of_a_seal_and_the_restore(doctor):
+    lines = doctor(*SEALED, checks=failing(12), health=outage(120.0), of_unit=[STOPPING, STARTED])
+    assert (
+        "failed to perform key upgrades, sealing" in lines[lines.index("Before the server was sealed:") + 1]
+    )
+    assert "a snapshot was restored" in changes_in(lines)
+
+
+def test_without_the_log_no_change_comes_from_it(doctor):
+    assert [len(changes_in(doctor(*SEALED, words=words))) for words in ([], ["--no-log"])] == [1, 0]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_short_screen_drops_the_oldest_changes_before_a_line_with_the_cause(doctor):
+    history = [STOPPING, {"MESSAGE_ID": restarts._UNIT_STARTING}, {"MESSAGE_ID": restarts._UNIT_SUCCEEDED}]
+    facts = {"of_unit": [*history, EXIT, STARTED], "health": outage(120.0)}
+    roomy, short = (doctor(*RECOVERY, *SEALED[4:], checks=failing(count), **facts) for count in (1, 12))
+    assert len(changes_in(roomy)) == 5
+    assert changes_in(short) == [*changes_in(roomy)[:2], "the server was recovered with peers.json"]
+    assert "Voter wrong" in "".join(short)
+
+
+@pytest.mark.usefixtures("terminal")
+def test_the_first_error_of_the_outage_takes_precedence_over_its_consequences(doctor):
+    messages = [f"{TIME} [ERROR] {word} {'long ' * 20}" for word in ("cause", *WORDS)]
+    lines = doctor(*messages, checks=failing(9), health=outage(120.0))
+    (title,) = (number for number, line in enumerate(lines) if line.startswith("When the problem began, at "))
+    assert ("cause" in lines[title + 1], "kilo" in "".join(log_in(lines))) == (True, False)
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize(("is_running", "shown"), [(True, "first"), (False, "last")])
+def test_with_room_for_one_line_only_an_ended_server_shows_its_last(doctor, monkeypatch, is_running, shown):
+    process = service.ServerProcess(Path("/nowhere"), [], 0.0, is_paused=False, listens=True)
+    monkeypatch.setattr(service, "_processes", lambda _: [process] * is_running)
+    messages = [f"[ERROR] {word} {'long ' * 60}" for word in ("first", "last")]
+    lines = doctor(*messages, checks=failing(12), health=outage(120.0))
+    assert [line.split()[1] for line in lines if "[ERROR]" in line] == [shown]
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize(("end", "shown"), [([], "key upgrades"), (["panic: bad"], "panic: bad")])
+def test_a_recovery_displaces_neither_a_seal_nor_a_crash(doctor, monkeypatch, end, shown):
+    monkeypatch.setenv("COLUMNS", "80")
+    lines = doctor(*RECOVERY, *SEALED, *end, checks=failing(12), health=outage(120.0))
+    assert [text in "".join(lines) for text in (shown, "Voter wrong")] == [True, False]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_recovery_long_before_the_problem_has_no_priority(doctor, tmp_path):
+    now = f"{datetime.now(UTC):%Y-%m-%dT%H:%M:%S}.000Z"
+    earlier = f"{datetime.now(UTC) - timedelta(minutes=30):%Y-%m-%dT%H:%M:%S}.000Z"
+    lines = [*(earlier + line[len(earlier) :] for line in RECOVERY), f"{now} [ERROR] {'long ' * 25}", "end"]
+    (file := tmp_path / "server.log").write_text("\n".join(lines))
+    output = "".join(doctor(words=["--log-file", file], checks=failing(12), health=outage(0.0)))
+    assert [text in output for text in ("recovered with", "[ERROR]", "Voter wrong")] == [True, True, False]
+
+
+@examples(
+    "senders, text",
+    {
+        "another server": (["vault", "nomad"], "The last different lines:"),
+        "only another server": (["nomad"], "has only the lines of other programs"),
+        "programs without a known name": (["sh", "cron"], "these lines can be from other programs"),
+    },
+)
+def test_the_crash_of_another_program_is_no_crash_of_the_server(doctor, tmp_path, senders, text):
+    now = f"{time.time():.6f}"
+    lines = [*(f"{now} n1 {each}[7]: up" for each in senders), f"{now} n1 {senders[-1]}[7]: panic: bad"]
+    (file := tmp_path / "syslog").write_text("\n".join(lines))
+    output = "".join(doctor(words=["--log-file", file], works=True))
+    assert (text in output, "the server crashed" in output) == (True, False)
 
 
 def test_pressure_is_shown_only_during_a_problem(doctor, tmp_path):

@@ -13,9 +13,10 @@ from raft_exporter.cli.diagnosis import disk_use, host_state, sections
 from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
-from raft_exporter.cli.diagnosis.log_lines import ServerLog
-from raft_exporter.cli.diagnosis.log_section import Fits, log_section
+from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
+from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
 from raft_exporter.cli.diagnosis.service import HostService
+from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.views.changes import HOUR, Change, cluster_changes, latest, past_problems
 from raft_exporter.views.terminal.problems import Paragraph
@@ -26,6 +27,8 @@ _CHANGES_ON_SCREEN: Final = 5, 3
 """How many changes of the host, and of the cluster, fit on one screen during a problem."""
 _CHANGES_IF_WELL: Final = 2, 1
 """How many changes of the host, and of the cluster, one screen shows if there is no problem."""
+_FEWEST_CHANGES: Final = 3
+"""How many changes stay on the screen, even if the log needs their rows."""
 
 
 class Diagnosis:
@@ -41,9 +44,11 @@ class Diagnosis:
         present = [each for each in listed if each.check != TEST_ALERT.name]
         past = past_problems(context.events or (), self._now)
         starts = [self._now - each.since_seconds for each in present]
-        self._began = min(starts, default=0.0)
-        starts += [each.at - (each.before_for or 0.0) for each in past]
-        self._since = min(starts, default=self._now) - HOUR
+        critical = [self._now - each.since_seconds for each in present if each.severity == Severity.CRITICAL]
+        of_past = [each.at - (each.before_for or 0.0) for each in past]
+        self._since = min([*starts, *of_past], default=self._now) - HOUR
+        # A ticket that has been open for a week must not hide the start of today's outage.
+        self.times = ProblemTimes(self._since, began=min(critical or starts or of_past[:1], default=0.0))
         self._is_unwell = bool(is_troubled or present or health.unknown)
         self._had_problem = bool(past or health.ending)
         self._of_host: list[Change] = []
@@ -72,7 +77,8 @@ class Diagnosis:
             disk = pool.submit(host_state.disk_faults, service, self._context.data_dir)
             use = pool.submit(disk_use.what_fills, self._context.data_dir, self._checks)
             if with_journal and self.log is None and service.in_journal:
-                self.log = journal_log(service.in_journal, self._since)
+                self.log = journal_log(service.in_journal, self.times)
+        self.log = self.log and self.log._replace(is_running=service.process is not None)
         self._of_host += changes.result()
         self._unread += host.unread
         self._disk_faults, self._disk_use = disk.result(), use.result()
@@ -89,14 +95,24 @@ class Diagnosis:
         state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._disk_use, *self._pressure))
         return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
-    def changes(self, *, is_brief: bool) -> list[RenderableType]:
-        """Return the second part of the output: what has changed. ``is_brief`` limits it for one screen."""
+    def changes(self, fits: Fits | None) -> list[RenderableType]:
+        """Return the second part of the output: what has changed.
+
+        ``fits`` tests whether this part and the log fit on the screen, and is None without such a limit. Old
+        changes are dropped until the lines of the log that can show the cause have room.
+        """
         brief = _CHANGES_ON_SCREEN if self.has_problem else _CHANGES_IF_WELL
-        of_host, of_cluster = brief if is_brief else _CHANGES
+        of_host, of_cluster = brief if fits else _CHANGES
         changes = latest(self._host_changes(), of_host)
         changes += latest(cluster_changes(self._context.events or (), self._since), of_cluster)
         unread = self._unread if self.has_problem else ()
-        return [*sections.changes_section(sorted(changes, reverse=True), unread)]
+        changes.sort(key=lambda each: each.weight)
+        of_log = ["", *essential_lines(self.log, self.times)] if self.log and self.has_problem else []
+        while True:
+            section = [*sections.changes_section(sorted(changes, reverse=True), unread)]
+            if not (fits and of_log) or len(changes) <= _FEWEST_CHANGES or fits([*section, *of_log]):
+                return section
+            del changes[0]
 
     def log_excerpt(self, fits: Fits | None) -> list[RenderableType]:
         """Return the last part of the output of ``doctor``: an excerpt of the server log.
@@ -107,9 +123,9 @@ class Diagnosis:
         """
         log = self.log or ServerLog("journalctl --unit=UNIT")
         if log.excerpt.has_lines:
-            return log_section(
-                log, has_problem=self.has_problem, since=self._since, began=self._began, fits=fits
-            )
+            return log_section(log, self.times, has_problem=self.has_problem, fits=fits)
+        if log.is_file:
+            return [f"{log.source} has only the lines of other programs, and none of this server."]
         return [
             "Can't read the server log. Add --log-file, or if the server is a systemd unit, run this:",
             f"  sudo {log.source} --lines=20",
@@ -117,7 +133,10 @@ class Diagnosis:
 
     def _host_changes(self) -> Iterator[Change]:
         yield from self._of_host
-        for crash in self.log.excerpt.crashes if self.log else ():
+        if self.log is None or self.log.is_mixed:
+            return
+        yield from (each for each in self.log.excerpt.changes if each.at >= self._since)
+        for crash in self.log.excerpt.crashes:
             if crash.line.at and crash.until >= self._since:
                 text = "the server crashed" if crash.is_exact else "the server crashed some time after this"
                 yield Change(crash.line.at, text, is_fault=True)

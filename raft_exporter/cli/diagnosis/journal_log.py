@@ -1,7 +1,8 @@
-"""Reads a server log from the journal: its end, and the lines around its last crash."""
+"""Reads a server log from the journal: its end, and the lines around a few earlier moments."""
 
 from __future__ import annotations
 
+import re
 import shlex
 import time
 from collections import Counter
@@ -12,7 +13,8 @@ from typing import Final
 from raft_exporter.cli.diagnosis.crashes import CRASH, is_stack
 from raft_exporter.cli.diagnosis.journal import entries, query
 from raft_exporter.cli.diagnosis.log_formats import Line, parsed
-from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ProblemTimes, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.milestones import MILESTONE_WORDS, NEAR
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
 
 _AROUND: Final = 5000
@@ -20,6 +22,8 @@ _AROUND: Final = 5000
 
 The rest of a longer stack dump is skipped.
 """
+_AT_BEGINNING: Final = 2500
+"""How many lines are read before the start of the problem, and how many after it."""
 _LONGEST_STACKS: Final = 600.0
 """The longest time, in seconds, that the journal is assumed to need for storing the stacks of one crash."""
 _PRECISION: Final = 0.02
@@ -36,22 +40,24 @@ All queries share one timeout, and the search for the crash may already have use
 """
 
 
-def journal_log(selection: Sequence[str], since: float) -> ServerLog:
+def journal_log(selection: Sequence[str], times: ProblemTimes) -> ServerLog:
     """Return the server log that the journalctl options in ``selection`` select.
 
-    The result has the end of the log. It also has the lines around an earlier crash, if that happened after
-    the Unix time ``since``.
+    The result has the end of the log. It also has the lines around the start of the problem, and around the
+    last crash and the last milestones, if those are recent.
     """
     journal = _Journal(selection)
     lines, begins_in_stacks = journal.end()
-    crashed_at = None
-    if begins_in_stacks:
-        crashed_at = journal.start_of_stacks(lines[0])
-    elif len(lines) == MAX_LINES and not any(CRASH.match(line.text) for line in lines):
-        crashed_at = journal.last_crash(since)
-    if crashed_at is not None:
-        lines = [*(line for line in journal.around(crashed_at) if line.at <= lines[0].at), *lines]
-    return ServerLog(shlex.join(["journalctl", *selection]), excerpt_of(lines, since), journal.timed_out)
+    if begins_in_stacks or len(lines) == MAX_LINES:
+        earlier = journal.around(times.began, _AT_BEGINNING) if times.began else []
+        if begins_in_stacks:
+            earlier += journal.around(journal.start_of_stacks(lines[0]), _AROUND)
+        else:
+            has_crash = any(CRASH.match(line.text) for line in lines)
+            earlier += journal.around_last_events(times.since, lines[0].at, with_crash=not has_crash)
+        earlier = [line for line in dict.fromkeys(earlier) if line.at <= lines[0].at and line != lines[0]]
+        lines = [*sorted(earlier, key=lambda line: line.at), *lines]
+    return ServerLog(shlex.join(["journalctl", *selection]), excerpt_of(lines, times), journal.timed_out)
 
 
 class _Journal:
@@ -90,15 +96,21 @@ class _Journal:
                 before = middle
         return before
 
-    def last_crash(self, since: float) -> float | None:
-        """Return the Unix time of the last crash, if there is one ``since`` that time."""
-        found = self._lines("--reverse", f"--grep={CRASH.pattern}", f"--since=@{since:.0f}")
-        return next((line.at for line in found), None)
+    def around_last_events(self, since: float, until: float, *, with_crash: bool) -> list[Line]:
+        """Return the lines around the last crash, and the last milestone of each kind, between two times."""
+        pattern = re.compile("|".join([*MILESTONE_WORDS, *[CRASH.pattern] * with_crash]))
+        options = f"--grep={pattern.pattern}", f"--since=@{since:.0f}", f"--until=@{until:.6f}"
+        last: dict[str, Line] = {}
+        for line in islice(self._lines("--reverse", *options), MAX_LINES):
+            if found := pattern.search(line.text):
+                last.setdefault(found[0] if found[0] in MILESTONE_WORDS else "crash", line)
+        counts = {line.at: _AROUND if kind == "crash" else NEAR for kind, line in last.items()}
+        return [line for at, count in counts.items() for line in self.around(at, count)]
 
-    def around(self, at: float) -> list[Line]:
-        """Return the lines before and after a Unix time, oldest first."""
-        before = [*islice(self._lines("--reverse", f"--until=@{at:.6f}", at_least=_LAST_CHANCE), _AROUND)]
-        after = islice(self._lines(f"--since=@{at + 1e-6:.6f}", at_least=_LAST_CHANCE), _AROUND)
+    def around(self, at: float, count: int) -> list[Line]:
+        """Return ``count`` lines before a Unix time, and as many after it, oldest first."""
+        before = [*islice(self._lines("--reverse", f"--until=@{at:.6f}", at_least=_LAST_CHANCE), count)]
+        after = islice(self._lines(f"--since=@{at + 1e-6:.6f}", at_least=_LAST_CHANCE), count)
         return [*reversed(before), *after]
 
     def _lines(self, *options: str, at_least: float = 0.0) -> Iterator[Line]:

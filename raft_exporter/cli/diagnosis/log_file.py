@@ -1,26 +1,33 @@
-"""Reads a server log from a file or from standard input: its end, and the lines around its last crash."""
+"""Reads a server log from a file or from standard input, in limited time and memory."""
 
 from __future__ import annotations
 
 import codecs
 import os
+import re
 import select
 import time
-from collections.abc import Iterator, Sequence
-from itertools import chain
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, islice
 from typing import BinaryIO, Final
 
-from raft_exporter.cli.diagnosis.crashes import CRASH, CRASH_WORDS
+from raft_exporter.cli.diagnosis.crashes import CRASH, CRASH_WORDS, is_stack
+from raft_exporter.cli.diagnosis.journal_forms import as_json_lines, has_long_entries
 from raft_exporter.cli.diagnosis.log_formats import Line, unwrapped
-from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ProblemTimes, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.log_senders import Monitored
+from raft_exporter.cli.diagnosis.milestones import MILESTONE_WORDS
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
-from raft_exporter.config.profiles import server_commands
+from raft_exporter.cli.diagnosis.service import HostService
 
 _MAX_BYTES: Final = 8 << 20
 _MAX_STACKS: Final = 1 << 30
 _PIECE: Final = 1 << 18
 """The number of bytes that are read at once. The same number is kept before a crash, and after it."""
 _LONGEST_CRASH_LINE: Final = 1 << 14
+_SAMPLE: Final = 10
+"""How many lines of a piece are parsed to learn its time, or who wrote it. Parsing all would be too slow."""
 _ENCODINGS: Final = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 _NOT_TEXT: Final = {
     b"\x1f\x8b": "a file compressed with gzip. Unpack it with zcat",
@@ -33,39 +40,66 @@ _NOT_TEXT: Final = {
 }
 
 
-def file_log(file: BinaryIO, name: str) -> ServerLog:
-    """Return the server log in ``file``. ValueError if the file is compressed, or has no line to show."""
-    reader, kept = _Reader(file), _KeptText()
-    for piece in reader:
-        kept.add(piece)
-    texts = kept.lines()
-    excerpt = excerpt_of(_of_server([*map(unwrapped, texts)]))
-    if not excerpt.has_lines:
-        got = "only stacks, audit entries or lines of systemd" if any(map(str.strip, texts)) else "no lines"
-        raise ValueError(f"expected a log, got {got}{f' within {TIMEOUT:g} s' * reader.timed_out}")
-    return ServerLog(name, excerpt, reader.timed_out)
+class LogFile:
+    """The part of a log file that ``doctor`` needs for the servers in ``services``.
 
-
-def _of_server(lines: Sequence[Line]) -> list[Line]:
-    """Return the server's own lines from a log that can also have lines of other programs, as syslog does.
-
-    If some lines come from a known server program, such as vault, drop the lines of all other programs.
-    Otherwise, drop only the lines of systemd (process 1).
+    That is its end, and the lines around the last crash, the last milestones, and the Unix time ``began``.
+    ValueError if the file is compressed, or has no line to show.
     """
-    servers = {command.split()[0] for command in server_commands()} & {line.program for line in lines}
-    if servers:
-        return [line for line in lines if line.program in servers or not line.program]
-    return [line for line in lines if line.pid != "1"]
+
+    def __init__(
+        self, file: BinaryIO, name: str, services: Sequence[HostService], began: float = 0.0
+    ) -> None:
+        servers = [*map(Monitored, services)]
+        reader, kept = _Reader(file, began), _KeptText(servers, began)
+        for piece in _without_other_programs(_whole_lines(reader), servers):
+            kept.add(piece)
+        texts = kept.lines()
+        self._name, self._lines, self._timed_out = name, [*map(unwrapped, texts)], reader.timed_out
+        if not any(line.text and not is_stack(line.text) for line in self._lines):
+            got = "only stacks or audit entries" if any(map(str.strip, texts)) else "no lines"
+            raise ValueError(f"expected a log, got {got}{f' within {TIMEOUT:g} s' * reader.timed_out}")
+
+    def log_of(self, service: HostService, times: ProblemTimes) -> ServerLog:
+        """Return the log of one of the servers. Its excerpt is empty if only other programs have written."""
+        lines = Monitored(service).sort(self._lines)
+        excerpt = excerpt_of(lines.own, times, lines.of_host)
+        return ServerLog(self._name, excerpt, self._timed_out, is_file=True, is_mixed=lines.is_mixed)
+
+
+def _whole_lines(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    """Yield pieces that end with a line, unless one line is longer than a piece."""
+    rest = b""
+    for piece in pieces:
+        text = rest + piece
+        end = text.rfind(b"\n") + 1 or (len(text) if len(text) > _PIECE else 0)
+        yield text[:end]
+        rest = text[end:]
+    yield rest
+
+
+def _without_other_programs(pieces: Iterable[bytes], servers: Sequence[Monitored]) -> Iterator[bytes]:
+    """Drop the lines that do not name a server, as soon as the log shows that the server's own lines do.
+
+    Otherwise, the stacks of another program's crash would push the server's lines out of the kept text.
+    """
+    name = re.compile("|".join(each.name for each in servers).encode())
+    has_names = False
+    for piece in pieces:
+        if not has_names:
+            found = (_line_at(piece, each.start()) for each in islice(name.finditer(piece), _SAMPLE))
+            has_names = any(server.wrote(line) for line in found for server in servers)
+        yield b"".join(filter(name.search, piece.splitlines(keepends=True))) if has_names else piece
 
 
 class _Reader:
     """Yields a log in pieces of UTF-8, until its end or the timeout.
 
-    If the log is a file, and not a pipe, the reader skips its older part.
+    If the log is a file, and not a pipe, the reader skips its older part, except around the time ``began``.
     """
 
-    def __init__(self, file: BinaryIO) -> None:
-        self._file, self._deadline = file, time.monotonic() + TIMEOUT
+    def __init__(self, file: BinaryIO, began: float) -> None:
+        self._file, self._began, self._deadline = file, began, time.monotonic() + TIMEOUT
         self.timed_out = False
 
     def __iter__(self) -> Iterator[bytes]:
@@ -73,14 +107,18 @@ class _Reader:
         for signature, what in _NOT_TEXT.items():
             if start.startswith(signature):
                 raise ValueError(f"expected text, got {what}")
+        rest = iter(self._read, b"")
+        pieces: Iterator[bytes] = chain([start], rest) if start else iter(())
         encoding = _ENCODINGS.get(start[:2])
         if self._file.seekable():
-            self._skip_older_part()
-            start = self._read()
-        pieces = chain([start], iter(self._read, b"")) if start else iter(())
+            newer = self._start_of_newer_part()
+            pieces = chain([self._around_beginning(newer) if self._began and not encoding else b""], rest)
+            self._file.seek(newer)
+            if newer and not encoding:
+                self._file.readline(_PIECE)
         if encoding:
             pieces = (text.encode() for text in codecs.iterdecode(pieces, encoding, "replace"))
-        return pieces
+        return as_json_lines(pieces) if has_long_entries(start) else pieces
 
     def _read(self) -> bytes:
         """Return the next piece, or no bytes at the end of the file or after the timeout.
@@ -95,8 +133,8 @@ class _Reader:
         self.timed_out = True
         return b""
 
-    def _skip_older_part(self) -> None:
-        """Seek to about ``_MAX_BYTES`` before the end of the file, so that only the newer part is read.
+    def _start_of_newer_part(self) -> int:
+        """Return the position about ``_MAX_BYTES`` before the end of the file.
 
         If that position is inside a Go stack dump, go further back, to include the crash that began the dump.
         """
@@ -105,53 +143,98 @@ class _Reader:
             self._file.seek(max(position, 0))
             if position <= 0 or b"goroutine " not in self._file.read(_PIECE):
                 break
-        self._file.seek(max(position - _PIECE, 0))
+        return max(position - _PIECE, 0)
+
+    def _around_beginning(self, end: int) -> bytes:
+        """Return the whole lines around the time ``began``, if they lie before the position ``end``."""
+
+        def is_later(position: int) -> bool:
+            self._file.seek(position)
+            return _time_of(self._file.read(_PIECE)) >= self._began
+
+        if not end or not is_later(end):
+            return b""
+        positions = range(0, end, _PIECE)
+        begin = self._file.seek(max(bisect_left(positions, 1, key=is_later) - 1, 0) * _PIECE)
+        text = self._file.read(min(3 * _PIECE, end - begin))
+        return text[text.find(b"\n") + 1 if begin else 0 : text.rfind(b"\n") + 1]
 
 
 class _KeptText:
-    """Keeps the end of a text of any size, and the part around its last crash, in limited memory."""
+    """Keeps the end of a text of any size, and the parts around a few of its lines, in limited memory.
 
-    def __init__(self) -> None:
+    These lines are the last crash, the last milestone of each kind, and the first line after ``began``.
+    """
+
+    def __init__(self, servers: Sequence[Monitored], began: float) -> None:
+        self._servers, self._began = servers, began
         self._size = 0
         self._end = bytearray()
-        self._crash = bytearray()
-        self._crash_begins = 0
-        """Where the part around the crash begins in the whole text."""
+        self._parts: dict[str, tuple[int, bytearray]] = {}
+        """For each kind of line, the position of its part in the whole text, and that part."""
 
     def add(self, piece: bytes) -> None:
-        """Add the next piece. A line can begin in the piece before it."""
-        if self._crash:
-            self._crash += piece[: 2 * _PIECE - len(self._crash)]
-        searched = max(len(self._end) - _LONGEST_CRASH_LINE, 0)
+        """Add the next piece, which has whole lines."""
+        for _, part in self._parts.values():
+            part.extend(piece[: 2 * _PIECE - len(part)])
+        found = {words: piece.rfind(words.encode()) for words in MILESTONE_WORDS}
+        found["crash"] = max(self._find_crash(piece, word) for word in CRASH_WORDS)
+        if self._began and "beginning" not in self._parts and _time_of(piece) >= self._began:
+            found["beginning"] = self._find_beginning(piece)
+        offset = len(self._end)
         self._end += piece
         self._size += len(piece)
-        if (found := max(self._find_crash(word, searched) for word in CRASH_WORDS)) >= 0:
-            begin = max(found - _PIECE, 0)
-            self._crash = self._end[begin : begin + 2 * _PIECE]
-            self._crash_begins = self._size - len(self._end) + begin
+        for kind, position in found.items():
+            if position >= 0:
+                begin = max(offset + position - _PIECE, 0)
+                self._parts[kind] = self._size - len(self._end) + begin, self._end[begin : begin + 2 * _PIECE]
         del self._end[:-_MAX_BYTES]
 
     def lines(self) -> list[str]:
-        """Return the lines around the crash, and then the last lines. A line that was cut is left out."""
+        """Return the lines of the parts, and then the last lines. A line that was cut is left out."""
         older, *last = self._end.rsplit(b"\n", MAX_LINES)
         is_whole = not last or (len(last) < MAX_LINES and self._size == len(self._end))
         if is_whole:
             return _decoded([older, *last])
         last_begin = self._size - len(self._end) + len(older) + 1
-        around = self._crash[: max(last_begin - self._crash_begins, 0)].split(b"\n")
-        return _decoded([*around[bool(self._crash_begins) : -1], *last])
+        by_position = {}
+        for begin, part in self._parts.values():
+            position = begin
+            for line in part[: max(last_begin - begin, 0)].split(b"\n")[:-1]:
+                if position > begin or not begin:
+                    by_position[position] = line
+                position += len(line) + 1
+        return _decoded([*(by_position[each] for each in sorted(by_position)), *last])
 
-    def _find_crash(self, word: bytes, start: int) -> int:
+    def _find_crash(self, piece: bytes, word: bytes) -> int:
         """Return the position of the last crash line that contains ``word``, or -1 if there is none."""
-        text, end = self._end, len(self._end)
-        while (found := text.rfind(word, start, end)) >= 0:
-            limit = max(found - _LONGEST_CRASH_LINE, 0)
-            end = max(text.rfind(b"\n", limit, found) + 1, limit)
-            (line,) = _decoded([text[end : found + _LONGEST_CRASH_LINE].partition(b"\n")[0]])
-            if CRASH.match(unwrapped(line).text):
+        end = len(piece)
+        while (found := piece.rfind(word, 0, end)) >= 0:
+            end, line = _start_of_line(piece, found), _line_at(piece, found)
+            if CRASH.match(line.text) and any(each.may_have_written(line) for each in self._servers):
                 return end
         return -1
 
+    def _find_beginning(self, piece: bytes) -> int:
+        return bisect_left(range(len(piece)), self._began, key=lambda end: _time_of(piece[: end + 1]))
 
-def _decoded(lines: Sequence[bytearray]) -> list[str]:
+
+def _start_of_line(text: bytes, position: int) -> int:
+    limit = max(position - _LONGEST_CRASH_LINE, 0)
+    return max(text.rfind(b"\n", limit, position) + 1, limit)
+
+
+def _line_at(text: bytes, position: int) -> Line:
+    """Return the line that has the byte at this position."""
+    line = text[_start_of_line(text, position) : position + _LONGEST_CRASH_LINE].partition(b"\n")[0]
+    return unwrapped(*_decoded([line]))
+
+
+def _time_of(text: bytes) -> float:
+    """Return the Unix time of the last whole lines of a text, or 0 if they have none."""
+    lines = _decoded(text[-_LONGEST_CRASH_LINE:].rsplit(b"\n", _SAMPLE)[-_SAMPLE:-1])
+    return next(filter(None, (unwrapped(line).at for line in reversed(lines))), 0.0)
+
+
+def _decoded(lines: Sequence[bytes | bytearray]) -> list[str]:
     return [line.decode(errors="replace").removeprefix("\ufeff") for line in lines]

@@ -21,34 +21,52 @@ _LENGTH: Final = 1000
 _DAY: Final = 86_400.0
 _MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _ISO: Final = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d"
-_SENDER: Final = r" [\w.-]+ (?P<program>[\w./@()-]+)(?:\[(?P<pid>\d+)\])"
+_SENDER: Final = r" (?:[\w.-]+ )?(?P<program>[\w./@()\\-]+)"
+"""Matches the host and the program in a prefix. ``journalctl --no-hostname`` leaves out the host."""
+_PID: Final = r"(?:\[(?P<pid>\d+)\])"
 _CONTAINER: Final = re.compile(r"\[pod/\S+\] ?|[\w.-]+ +\|(?: |$)")
 """Matches the prefix of ``kubectl logs --prefix`` or ``docker compose logs``. A time can follow it."""
 _PREFIXES: Final = (
     # The prefix of journalctl and of syslog.
-    re.compile(rf"(?P<time>[^\W\d]{{3,5}}\.? +\d\d? \d\d:\d\d:\d\d)(?:\.\d+)?{_SENDER}?: ?"),
-    # The prefix of journalctl --output=short-iso and of rsyslog.
-    re.compile(rf"(?P<time>{_ISO}\S*){_SENDER}: ?"),
+    re.compile(rf"(?:<\d+>)?(?P<time>[^\W\d]{{3,5}}\.? +\d\d? \d\d:\d\d:\d\d)(?:\.\d+)?{_SENDER}{_PID}?: ?"),
+    # The prefix of journalctl --output=short-iso and of rsyslog. The kernel's lines have no pid. The time of
+    # such a line must have the exact form of these two, because a server's own line can look similar.
+    re.compile(rf"(?:<\d+>)?(?P<time>{_ISO}\S*){_SENDER}{_PID}: ?"),
+    re.compile(rf"(?:<\d+>)?(?P<time>{_ISO}(?:\.\d{{6}})?[+-]\d\d:?\d\d){_SENDER}: ?"),
+    # The prefix of journalctl --output=short-full and with-unit.
+    re.compile(rf"[^\W\d]{{2,4}}\.? (?P<time>\d{{4}}-\d\d-\d\d [\d:]{{8}} [\w+-]+){_SENDER}{_PID}?: ?"),
+    # The prefix of journalctl --output=short-unix, short-monotonic and short-delta.
+    re.compile(rf"(?:(?P<time>\d{{10}}\.\d{{6}})|\[ *\d+\.\d{{6}}[ <>*.\d]*\]){_SENDER}{_PID}?: ?"),
+    # The header of RFC 5424. rsyslog puts a second space before the message.
+    re.compile(
+        r"(?:\d+ )?(?:<\d+>)?1 (?P<time>\d{4}-\S+|-) \S+ (?:-|(?P<program>\S+)) (?:(?P<pid>\d+)|\S+) \S+ "
+        r'(?:-|(?:\[(?:[^"\]]|"(?:[^"\\]|\\.)*+")*+\])++)(?: {1,2}\ufeff?|$)'
+    ),
     # The prefix in the kubelet's log files.
     re.compile(rf"(?P<time>{_ISO}\S*) std(?:out|err) [FP](?: |$)"),
     # The time that kubectl and Docker add with --timestamps. A server's own time has fewer decimal places,
     # and so does not match.
     re.compile(rf"(?P<time>{_ISO}\.\d{{7,9}}\S+)(?: |$)"),
 )
-_OF_JOURNALCTL: Final = re.compile(r"-- (Boot|Reboot|No entries|Logs begin|Journal begins)\b.*--\s*$")
+_OF_JOURNALCTL: Final = re.compile(r"(--|\u2591\u2591)( |\s*$)")
+"""Matches what journalctl adds to the log: a note such as "-- Boot ... --", or an explanation of ``-x``."""
+_BEFORE_JSON: Final = re.compile(r"(?:data: |\x1e)(?=\{)")
+"""Matches the prefix of ``journalctl --output=json-sse`` and ``json-seq``."""
+_ZONE: Final = re.compile(r" [A-Za-z]+$| (?=[+-])")
 _AUDIT_TYPE: Final = re.compile(r'"type": ?"(request|response)"')
 
 
 class Line(NamedTuple):
-    """One line of a log, with its Unix time ``at``, and the process and program that wrote it.
+    """One line of a log, with its Unix time ``at``, and the process, program and systemd unit that wrote it.
 
-    If the log lacks them, ``at`` is 0, and ``pid`` and ``program`` are empty.
+    If the log lacks them, ``at`` is 0, and the others are empty.
     """
 
     text: str
     at: float = 0.0
     pid: str = ""
     program: str = ""
+    unit: str = ""
 
 
 def unwrapped(text: str) -> Line:
@@ -57,21 +75,24 @@ def unwrapped(text: str) -> Line:
     This removes the prefix, or the JSON wrapper, that a program such as journalctl, kubectl or Docker has
     added.
     """
-    if container := _CONTAINER.match(text):
+    if container := _CONTAINER.match(text) or _BEFORE_JSON.match(text):
         text = text[container.end() :]
     for pattern in _PREFIXES:
         if prefix := pattern.match(text):
             fields = prefix.groupdict("")
             text = text[prefix.end() :].replace("#011", "\t")  # rsyslog's escape for a tab
             line = parsed(text, _unix_time(fields["time"]), fields.get("pid", ""))
-            return line._replace(program=fields.get("program", ""))
+            sender = fields.get("program", "").rpartition("/")[2]
+            program = sender.removesuffix(".service")
+            return line._replace(program=program, unit=sender if sender != program else "")
     match _json(text) if '"MESSAGE"' in text or text.startswith('{"log"') else None:
         case {"log": str(message), "time": str(when)}:
             return parsed(message, _unix_time(when))
         case {"MESSAGE": message, "__REALTIME_TIMESTAMP": str(microseconds), **more}:
             at = int(microseconds) / 1e6 if re.fullmatch("[0-9]{1,17}", microseconds) else 0.0
             line = parsed(journal_text(message), at, str(more.get("_PID", "")))
-            return line._replace(program=str(more.get("SYSLOG_IDENTIFIER", "")))
+            program, unit = (str(more.get(key, "")) for key in ("SYSLOG_IDENTIFIER", "_SYSTEMD_UNIT"))
+            return line._replace(program=program, unit=unit)
     return parsed("" if _OF_JOURNALCTL.match(text) else text)
 
 
@@ -126,14 +147,17 @@ def _as_text(fields: dict[str, Any]) -> str:
 
 
 def _unix_time(text: str) -> float:
-    """Return the Unix time of an ISO 8601 or syslog timestamp, or 0 if the text is neither.
+    """Return the Unix time of a timestamp of ISO 8601, syslog or journalctl, or 0 if the text is none.
 
     A syslog timestamp is local, and has no year. The function assumes the present year, or the previous year
-    if the time would otherwise be in the future.
+    if the time would otherwise be in the future. The name of a time zone, such as CET, is taken as that of
+    this host, unless it is UTC.
     """
     with suppress(ValueError, OverflowError):
+        if text.replace(".", "", 1).isdecimal():
+            return float(text)
         if text[:1].isdigit():
-            return datetime.fromisoformat(text).timestamp()
+            return datetime.fromisoformat(_ZONE.sub("", text.replace(" UTC", "Z"))).timestamp()
         month, day, clock = text.split()
         now, date = time.time(), f"{_MONTHS.index(month) + 1:02}-{int(day):02}T{clock}"
         year = time.localtime(now).tm_year

@@ -10,13 +10,22 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cli.diagnosis.crashes import CRASH, first_function, is_stack
 from raft_exporter.cli.diagnosis.log_formats import TIME, Line, shortened
+from raft_exporter.cli.diagnosis.milestones import before_seal, log_changes, recovered_members
+from raft_exporter.views.changes import Change
 
 MAX_LINES: Final = 20_000
-"""How many lines are read at the end of a log. The lines around an earlier crash are added to them."""
+"""How many lines are read at the end of a log. The lines around a few earlier moments are added to them."""
 
 _LAST: Final = 10
 _OF_PREVIOUS_PROCESS: Final = 3
 _FREQUENT: Final = 5
+_AT_BEGINNING: Final = 5
+_AROUND_BEGINNING: Final = 30.0, 10.0
+"""The seconds before and after the start of a problem in which a line counts as written at that moment.
+
+A sidecar notices a problem some seconds after its cause, so most of this time lies before the start.
+"""
+_OF_HOST: Final = 3
 _RECENT: Final = 300.0
 """Errors are counted only if they are at most this many seconds older than the last line of the log."""
 _FIRST_STACKS: Final = 200
@@ -37,6 +46,19 @@ _OF_SIDECAR: Final = re.compile(
     r"|on-TLS connection attempted|cannot read header byte"
 )
 """What Consul, Nomad and rqlite log when they refuse a request or a probe such as a sidecar sends."""
+_END_OF_PROCESS: Final = re.compile(
+    r"Killed process|segfault|blocked for more|process exited|Failed|timed out|OOM kill|too quickly"
+)
+"""Matches the lines in which systemd and the kernel report that a process has failed."""
+
+
+class ProblemTimes(NamedTuple):
+    """The Unix times that decide which lines matter. Both are 0 if they are unknown."""
+
+    since: float = 0.0
+    """From this time on, a crash, a restart or a milestone counts as recent."""
+    began: float = 0.0
+    """When the problem began."""
 
 
 class Crash(NamedTuple):
@@ -80,11 +102,19 @@ class Excerpt(NamedTuple):
     The example is the newest such line. The sequence is empty if there is none.
     """
     written_at: float = 0.0
+    beginning: Sequence[Line] = ()
+    """The lines that were new at the moment when the problem began."""
+    before_seal: Sequence[Line] = ()
+    recovered_members: Sequence[Line] = ()
+    of_host: Sequence[Line] = ()
+    """The last lines in which systemd and the kernel report a recent failure of the server."""
+    changes: Sequence[Change] = ()
+    """The restores and recoveries that the log reports."""
 
     @property
     def has_lines(self) -> bool:
         """Whether there is anything to show."""
-        return bool(self.crashes or self.last or self.of_sidecar)
+        return bool(self.crashes or self.last or self.of_sidecar or self.of_host)
 
 
 class ServerLog(NamedTuple):
@@ -93,14 +123,20 @@ class ServerLog(NamedTuple):
     source: str
     excerpt: Excerpt = Excerpt()
     timed_out: bool = False
+    is_file: bool = False
+    is_mixed: bool = False
+    """Whether the log has several programs, and does not show which of them is the server."""
+    is_running: bool = False
+    """Whether the server's process was found on this host."""
 
 
-def excerpt_of(log: Sequence[Line], since: float = 0.0) -> Excerpt:
+def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line] = ()) -> Excerpt:
     """Select the lines that are worth showing from ``log``, which is sorted oldest first.
 
-    If the server has restarted, the excerpt also has the last lines from before that restart. Of those, it
-    has only the ones that were written after the Unix time ``since``.
+    If the server has restarted, the excerpt also has the last lines from before that restart, if they are
+    recent. ``of_host`` are the lines of systemd and the kernel about the server.
     """
+    since = times.since
     lines: list[Line] = []
     of_sidecar: list[Line] = []
     for line in _joined(log):
@@ -118,10 +154,25 @@ def excerpt_of(log: Sequence[Line], since: float = 0.0) -> Excerpt:
         before = [line for line in lines[: max(end, 0)] if not CRASH.match(line.text)]
         count = max(_LAST - len(last), _OF_PREVIOUS_PROCESS)
         crashes[-1] = crashes[-1]._replace(before=_different(before, count))
-    shown = [*last, *before_restart, *(crashes[-1].before if crashes else ())]
+    beginning = _beginning(lines[:-1], times.began)
+    sealed = before_seal(lines, since)
+    shown = [*beginning, *sealed, *last, *before_restart, *(crashes[-1].before if crashes else ())]
     frequent = _frequent([line for line in lines if line.at >= lines[-1].at - _RECENT], shown)
     noise = [(line, len(of_sidecar)) for line in of_sidecar[-1:]]
-    return Excerpt(crashes, last, before_restart, frequent, noise, written_at)
+    failures = [line for line in of_host if _END_OF_PROCESS.search(line.text) and not 0 < line.at < since]
+    return Excerpt(
+        crashes,
+        last,
+        before_restart,
+        frequent,
+        noise,
+        written_at,
+        beginning=beginning,
+        before_seal=sealed,
+        recovered_members=recovered_members(lines, since),
+        of_host=_different(failures, _OF_HOST),
+        changes=[*log_changes(lines)],
+    )
 
 
 def level(line: Line) -> int:
@@ -158,6 +209,23 @@ def _different(lines: Sequence[Line], count: int) -> list[Line]:
             break
         found.setdefault(_kind(line), line)
     return [*reversed(found.values())]
+
+
+def _beginning(lines: Sequence[Line], began: float) -> list[Line]:
+    """Return the first lines that were new around the Unix time ``began``, oldest first.
+
+    A line that the server also wrote in the five minutes before is as usual, and does not count. The first
+    errors and warnings take precedence. The other lines are those closest to ``began``.
+    """
+    start, end = began - _AROUND_BEGINNING[0], began + _AROUND_BEGINNING[1]
+    usual = {_kind(line) for line in lines if start - _RECENT <= line.at < start}
+    first: dict[str, Line] = {}
+    for line in lines if began else ():
+        if start <= line.at <= end and not CRASH.match(line.text):
+            first.setdefault(_kind(line), line)
+    new = [line for kind, line in first.items() if kind not in usual]
+    chosen = sorted(new, key=lambda line: (0, 0.0) if level(line) else (1, abs(line.at - began)))
+    return [line for line in new if line in chosen[:_AT_BEGINNING]]
 
 
 def _frequent(recent: Sequence[Line], shown: Sequence[Line]) -> list[tuple[Line, int]]:

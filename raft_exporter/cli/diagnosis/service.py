@@ -76,14 +76,22 @@ def find_service(command: str, unit: str | None) -> HostService:
         return HostService("", [chosen], _process(_PROC / chosen.get("MainPID", "0")))
     if not command:
         return HostService("")
-    # If the sidecar names Vault, look for OpenBao too. The sidecar mistakes OpenBao for Vault until it has
-    # seen the server unsealed.
-    commands = (
-        [command, profile_of("openbao").command] if command == profile_of("vault").command else [command]
-    )
     units = _units(_ALL)
-    services = [_service(each, units) for each in commands]
+    services = [_service(each, units) for each in possible_commands(command)]
     return next(iter(_present(services) if len(services) > 1 else ()), services[0])
+
+
+def named_service(command: str, unit: str | None) -> HostService:
+    """Return a server that does not run on this host. Only the names of its program and unit are known."""
+    return HostService(command.partition(" ")[0], [{"Id": unit}] if unit else ())
+
+
+def possible_commands(command: str) -> list[str]:
+    """Return the commands that can have started the server, if the sidecar reports this one.
+
+    The sidecar mistakes OpenBao for Vault until it has seen the server unsealed.
+    """
+    return [command, profile_of("openbao").command] if command == profile_of("vault").command else [command]
 
 
 def known_services(system: str | None) -> list[HostService]:

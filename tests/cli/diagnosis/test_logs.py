@@ -1,7 +1,7 @@
 """Logs in the forms that people have, from a file, a pipe or the journal."""
 
-import io
 import json
+import re
 import time
 from datetime import UTC, datetime
 from itertools import cycle, islice
@@ -12,13 +12,17 @@ from hypothesis import strategies as st
 
 from raft_exporter.cli.diagnosis import journal_log, log_file
 from raft_exporter.cli.diagnosis.log_formats import unwrapped
+from raft_exporter.cli.diagnosis.log_lines import ProblemTimes
 from raft_exporter.sources.node_api import agent_autopilot, gossip, hashicorp_agent
+from tests.cli.diagnosis.logs import RECOVERY, SEALED, excerpt, server_log, texts
 from tests.cluster.story import examples
 
 AT = float(int(time.time()) - 60)
 ISO = f"{datetime.fromtimestamp(AT, UTC):%Y-%m-%dT%H:%M:%S}"
 NANO = f"{ISO}.000000000Z"
 LOCAL = time.strftime("%b %d %H:%M:%S", time.localtime(AT))
+FULL = time.strftime("%a %Y-%m-%d %H:%M:%S %Z", time.localtime(AT))
+CURSOR = f"s=cc;i=872;b=b7;m=2e;t={round(AT * 1e6):x};x=d9"
 BEFORE = ["2020-01-01T10:00:00.000Z [INFO]  core: unsealed", "2020-01-01T10:00:01.000Z [WARN]  raft: slow"]
 FUNCTION = "github.com/hashicorp/vault/vault.(*Core).run"
 STACK = [
@@ -39,9 +43,25 @@ FORMS = {
     "syslog without a pid": lambda line: f"{LOCAL} n1.example.com vault: {line}",
     "journalctl -o short-iso": lambda line: f"{ISO}+0000 n1 vault[812]: {line}",
     "rsyslog": lambda line: f"{ISO}.000000+00:00 n1 vault[812]: {line}".replace("\t", "#011"),
-    "journalctl -o json": lambda line: json.dumps(
-        {"__REALTIME_TIMESTAMP": f"{AT * 1e6:.0f}", "MESSAGE": line}
+    "journalctl --no-hostname": lambda line: f"{LOCAL} vault[812]: {line}",
+    "journalctl -o short-iso --no-hostname": lambda line: f"{ISO}+00:00 vault[812]: {line}",
+    "journalctl -o short-full": lambda line: f"{FULL} n1 vault[812]: {line}",
+    "journalctl -o short-full --utc": lambda line: f"Mon {ISO.replace('T', ' ')} UTC vault[812]: {line}",
+    "journalctl -o with-unit": lambda line: f"{FULL} n1 vault.service[812]: {line}",
+    "journalctl -o short-unix": lambda line: f"{AT:.6f} n1 vault[812]: {line}",
+    "journalctl -x": lambda line: (
+        f"{LOCAL} n1 env[812]: {line}\n\u2591\u2591 Subject: Unit failed\n-- Support:\n--"
     ),
+    "rsyslog without a pid": lambda line: f"{ISO}.000000+00:00 n1 vault: {line}",
+    "RFC 3164": lambda line: f"<30>{LOCAL} n1 /usr/bin/vault[812]: {line}",
+    "RFC 5424 of rsyslog": lambda line: f"<30>1 {ISO}.000000+00:00 n1 vault 812 - -  {line}",
+    "RFC 5424 with data": lambda line: f'<30>1 {ISO}Z n1 vault - ID7 [a b="\\"]"][c] \ufeff{line}',
+    "journalctl -o json": lambda line: json.dumps(entry(line)),
+    "journalctl -o json-seq": lambda line: f"\x1e{json.dumps(entry(line))}",
+    "journalctl -o json-sse": lambda line: f"data: {json.dumps(entry(line))}\n",
+    "journalctl -o json-pretty": lambda line: json.dumps(entry(line), indent="\t", separators=(",", " : ")),
+    "journalctl -o export": lambda line: "".join(f"{key}={value}\n" for key, value in entry(line).items()),
+    "journalctl -o verbose": lambda line: f"{FULL} [{CURSOR}]\n    PRIORITY=6\n    MESSAGE={line}",
     "kubectl --timestamps": lambda line: f"{NANO} {line}",
     "kubectl --prefix --timestamps": lambda line: f"[pod/vault-0/vault] {NANO} {line}",
     "kubelet": lambda line: f"{NANO} stderr F {line}",
@@ -49,17 +69,15 @@ FORMS = {
 }
 WITHOUT_TIME = {
     "plain": str,
+    "journalctl -o short-monotonic": lambda line: f"[  355.869312] n1 vault[812]: {line}",
+    "journalctl -o short-delta": lambda line: f"[12355.869312 <    0.000012*>] n1 vault[812]: {line}",
     "kubectl --prefix": lambda line: f"[pod/vault-0/vault] {line}",
     "Compose": lambda line: f"vault-1  | {line}",
 }
 
 
-def excerpt(lines):
-    return log_file.file_log(io.BytesIO("".join(f"{line}\n" for line in lines).encode()), "log").excerpt
-
-
-def texts(lines):
-    return [line.text for line in lines]
+def entry(line):
+    return {"__CURSOR": CURSOR, "__REALTIME_TIMESTAMP": f"{AT * 1e6:.0f}", "MESSAGE": line}
 
 
 def summary(found):
@@ -84,6 +102,46 @@ def test_the_lines_of_other_programs_in_a_syslog_are_left_out():
     senders = {"vault[812]": "cause", "dockerd[9]": "panic: other", "systemd[1]": "Stopped", "kernel": "up"}
     found = excerpt([*(f"{LOCAL} n1 {name}: {text}" for name, text in senders.items()), "-- Boot 1f --"])
     assert (texts(found.last), found.crashes) == (["cause"], [])
+
+
+OF_HOST = {
+    "systemd[1]: vault.service: Main process exited, code=killed, status=9/KILL": True,
+    "systemd[1]: vault-agent.service: Failed with result 'exit-code'.": False,
+    "systemd[1]: nomad.service: Failed with result 'signal'.": False,
+    "kernel: Out of memory: Killed process 812 (vault) total-vm:9kB": True,
+    "kernel: Out of memory: Killed process 900 (nomad) total-vm:9kB": False,
+}
+
+
+def written_by(sender, lines, when=LOCAL):
+    return [f"{when} vault-1 {sender}: {line}" for line in lines]
+
+
+@pytest.mark.parametrize("when", [LOCAL, FULL, f"{ISO}.000000+00:00"], ids=["short", "short-full", "rsyslog"])
+def test_only_the_monitored_server_counts_with_the_lines_of_the_host_about_it(when):
+    lines = [*written_by("vault[812]", BEFORE, when), *written_by("nomad[900]", ["up", CRASH, *STACK], when)]
+    lines += [f"{when} vault-1 {line}" for line in OF_HOST]
+    of_vault, of_nomad = excerpt(lines), excerpt(lines, program="nomad")
+    assert (texts(of_vault.last), of_vault.crashes) == (BEFORE, [])
+    assert texts(of_vault.of_host) == [line.partition(": ")[2] for line, counts in OF_HOST.items() if counts]
+    assert summary(of_nomad) == (CRASH, FUNCTION, ["up"], [])
+
+
+@examples(
+    "senders, options, shown, is_mixed",
+    {
+        "OpenBao that is taken for Vault": (["bao", "nomad"], {}, ["bao"], False),
+        "a script": (["start.sh", "nomad", "raft-exporter"], {}, ["start.sh"], False),
+        "a script beside another program": (["start.sh", "cron"], {}, ["start.sh", "cron"], True),
+        "only another server": (["nomad"], {}, [], False),
+        "a unit beside an agent": (["a.service", "vault"], {"units": ["a"]}, ["a.service"], False),
+        "the user's service": (["orders", "consul"], {"program": "", "units": ["orders"]}, ["orders"], False),
+        "an unknown server": (["orders", "consul"], {"program": ""}, ["consul"], True),
+    },
+)
+def test_it_finds_the_server_among_the_senders_or_says_that_it_cannot(senders, options, shown, is_mixed):
+    log = server_log([f"{LOCAL} n1 {sender}[7]: {sender}" for sender in senders], **options)
+    assert (texts(log.excerpt.last), log.is_mixed) == (shown, is_mixed)
 
 
 @given(st.sampled_from([*FORMS.values(), str]), st.text(st.characters(codec="ascii")))
@@ -130,6 +188,55 @@ def test_a_crash_is_found_once_wherever_the_limits_cut_the_file(form, count):
     assert summary(excerpt(map(FORMS[form], lines))) == (CRASH, FUNCTION, BEFORE, ["started"])
 
 
+@pytest.mark.usefixtures("_small_limits")
+def test_the_stacks_of_another_program_displace_no_line():
+    lines = [*written_by("vault[812]", BEFORE), *written_by("nomad[900]", [CRASH, *STACK * 100])]
+    found = excerpt(lines)
+    assert (texts(found.last), found.crashes) == (BEFORE, [])
+
+
+@pytest.mark.usefixtures("_small_limits")
+@pytest.mark.parametrize("form", ["json-pretty", "export", "verbose"])
+def test_an_entry_with_several_lines_can_span_two_pieces(form):
+    lines = map(FORMS[f"journalctl -o {form}"], [*BEFORE * 200, CRASH, *STACK * 5, "started"])
+    assert summary(excerpt(lines)) == (CRASH, FUNCTION, BEFORE, ["started"])
+
+
+def timed(seconds, text):
+    return f"{datetime.fromtimestamp(AT + seconds, UTC):%Y-%m-%dT%H:%M:%S.%f}Z {text}"
+
+
+def test_the_beginning_has_the_first_of_each_line_that_is_new():
+    usual, cause = "[ERROR] http: TLS handshake error", "[ERROR] storage: no space left"
+    script = {
+        -99: usual,
+        -40: "[INFO] early",
+        -9: usual,
+        -3: cause,
+        -2: "[INFO] closing",
+        5: cause,
+        20: "late",
+    }
+    lines = [timed(*each) for each in script.items()]
+    assert texts(excerpt([*lines, "end"], began=AT).beginning) == lines[3:5]
+    assert not excerpt(lines).beginning
+
+
+@pytest.mark.usefixtures("_small_limits")
+@pytest.mark.parametrize("count", [40, 60, 150, 200, 250, 3000])
+def test_the_beginning_is_found_in_a_file_however_many_lines_follow(count):
+    cause = timed(-0.5, "[ERROR] storage: no space left")
+    before = [timed(number - 500, "[INFO] as usual") for number in range(500)]
+    after = [timed(number, "[INFO] as usual") for number in range(count)]
+    assert texts(excerpt([*before, cause, *after], began=AT).beginning) == [cause]
+
+
+@pytest.mark.usefixtures("_small_limits")
+def test_the_milestones_are_found_before_the_last_lines_of_a_file():
+    found = excerpt([*RECOVERY, *SEALED, *["noise"] * 300])
+    assert (len(found.changes), texts(found.before_seal)) == (2, SEALED[:3])
+
+
 @pytest.mark.slow
 def test_a_crash_is_found_before_700000_lines_of_stacks_in_a_file():
     assert summary(excerpt([*BEFORE, CRASH, *STACK * 70_000])) == (CRASH, FUNCTION, BEFORE, [])
@@ -155,7 +262,7 @@ class Journalctl:
         numbers = range(len(self.lines))[max(round((first - AT) * 5e4 + 0.49), 0) :]
         numbers = range(numbers.start, min(int((last - AT) * 5e4 // 1) + 1, numbers.stop))
         for number in reversed(numbers) if "--reverse" in options else numbers:
-            if "--grep" not in options or self.lines[number] == CRASH:
+            if "--grep" not in options or re.search(options["--grep"], self.lines[number]):
                 self.printed += 1
                 at = f"{AT * 1e6 + 20 * number:.0f}"
                 yield json.dumps({"__REALTIME_TIMESTAMP": at, "_PID": "7", "MESSAGE": self.lines[number]})
@@ -168,6 +275,14 @@ class Journalctl:
 def test_a_crash_is_found_in_the_journal_without_reading_all_that_follows(monkeypatch, clock, following):
     journalctl = Journalctl([*BEFORE, CRASH, *following, "started"])
     monkeypatch.setattr(journal_log, "query", journalctl)
-    log = journal_log.journal_log(["--unit=vault"], AT - 1)
+    log = journal_log.journal_log(["--unit=vault"], ProblemTimes(AT - 1))
     assert summary(log.excerpt) == (CRASH, FUNCTION, BEFORE, ["started"])
     assert (journalctl.printed < 30_000, log.timed_out) == (True, False)
+
+
+def test_the_beginning_and_the_milestones_are_found_in_the_journal_before_a_flood(monkeypatch, clock):
+    lines = [*RECOVERY, *SEALED, *["noise"] * 3000, "[ERROR] cause", *["noise"] * 25_000]
+    monkeypatch.setattr(journal_log, "query", Journalctl(lines))
+    found = journal_log.journal_log(["--unit=vault"], ProblemTimes(AT - 1, began=AT + 0.09)).excerpt
+    assert (len(found.changes), texts(found.before_seal)) == (2, SEALED[:3])
+    assert "[ERROR] cause" in texts(found.beginning)
