@@ -441,10 +441,10 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
 
     The sidecars agree on the member's role, whether the cluster can rely on it, and what happens if it fails.
     """
-    voter, role = verdict.voters.get(member.id), member.role
-    if not member.own and verdict.leader is not None:
+    voter, role, leader = verdict.voters.get(member.id), member.role, verdict.shown_leader
+    if not member.own and leader is not None:
         is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
-        role = Role.UNKNOWN if is_away else Role.LEADER if member.id == verdict.leader else Role.FOLLOWER
+        role = Role.UNKNOWN if is_away else Role.LEADER if member.id == leader else Role.FOLLOWER
     if_it_fails = verdict.if_it_fails(state, member.id)
     return replace(
         member,
@@ -532,8 +532,8 @@ def _health_view(
         writes=verdict.writes.work,
         blind=tuple(blind),
         unknown_check=status.doubt.check,
-        leader=verdict.leader,
-        has_leader=verdict.has_leader,
+        leader=verdict.shown_leader,
+        has_leader=True if verdict.shown_leader else verdict.has_leader,
         alone=verdict.alone,
         suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
         failed_writes=failed_writes(state, health, verdict),

@@ -73,6 +73,19 @@ class Verdict(Struct, frozen=True, kw_only=True):
         """The voters that do not count for the failure tolerance."""
         return {peer for peer, voter in self.voters.items() if voter.standing is not Standing.COUNTS}
 
+    @property
+    def shown_leader(self) -> str | None:
+        """The leader for the views: the agreed one, or else the member that a problem calls the leader.
+
+        For example, the active Vault fails each request, so no server can tell its sidecar who leads. The
+        problem still says "The leader n2 is not serving requests", and the views must not contradict it.
+        """
+        if self.has_leader is False or self.alone:
+            return self.leader
+        problems = (*self.problems, *self.pending)
+        named = (each.peer for each in problems if each.check.meaning.restart is Restart.FIRST)
+        return self.leader or next(named, None)
+
     def if_it_fails(self, state: ClusterState, peer: str) -> str:
         """Return a sentence that says what happens to writes if the member ``peer`` fails next.
 

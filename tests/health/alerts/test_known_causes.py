@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import RequestServed, WriteResult
+from raft_exporter.cluster.evidence import RequestServed, Role, WriteResult
 from tests.cluster.story import names_all, unanswered
 from tests.health.alerts.profiles import KEYS
 from tests.health.sidecars import ProbingSidecars, Sidecars
@@ -13,7 +13,11 @@ def unserved(*full, **settings):
     sidecars = Sidecars(writes=True).configure(profile=KEYS, **settings)
     for node in full:
         sidecars.configure(node, free_disk=0)
-    for second in range(16):
+    return fail_requests(sidecars, range(16))
+
+
+def fail_requests(sidecars, seconds):
+    for second in seconds:
         sidecars.evidence["n1"] = [RequestServed(served=False, waiting=float(second))]
         sidecars.run(1)
     return sidecars
@@ -82,3 +86,12 @@ def test_a_suspicion_does_not_doubt_an_outage_that_the_probes_measure():
     page = sidecars.run(65)["n1"].health.exported.series["writes_unknown", ""].problem
     assert page.title.startswith("Writes are blocked.")
     assert "may be blocked" not in page.summary
+
+
+def test_the_views_show_the_leader_that_the_page_names():
+    sidecars = unserved()
+    sidecars.status = dict.fromkeys(sidecars.stories)
+    view = fail_requests(sidecars, range(16, 24)).view("n2")
+    assert {each.leader for each in sidecars.verdicts()} == {None}
+    assert (view.leadership, view.members[0].role) == (("n1", True), Role.LEADER)
+    assert "The leader n1" in view.health.checks[0].title
