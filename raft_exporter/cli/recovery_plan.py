@@ -75,5 +75,6 @@ def _table(plan: Plan) -> Table:
             shown = (
                 "sealed" if each.sealed else "stopped" if state == "remains" and is_stopped(each) else state
             )
+            shown = "unlisted" if each.is_unlisted else shown
             table.add_row(each.name, each.address, shown, duration(each.silence_seconds.any), *log)
     return table

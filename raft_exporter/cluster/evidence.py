@@ -87,6 +87,8 @@ class Sign(StrEnum):
     """The member's server regards itself as removed from the cluster."""
     NOT_JOINED = "not_joined"
     """The member's server runs, but has no data: it was never initialized, and has not joined a cluster."""
+    UNLISTED = "unlisted"
+    """The member's server has no leader, and its own Raft configuration does not list it."""
     REPLACED = "replaced"
     """A new voter has joined since the member failed, and may be its replacement."""
     NEEDS_SNAPSHOT = "needs_snapshot"

@@ -430,6 +430,18 @@ class ClusterState:
         return None if self.configuration is None or self.node.id is None else self.own is not None
 
     @property
+    def is_unlisted(self) -> bool:
+        """Whether this node is a member without a leader, and its own Raft configuration lacks it.
+
+        For example, it has started with a ``peers.json`` that has a wrong id. Such a node never starts an
+        election, and refuses its vote to the servers that its configuration lacks.
+        """
+        held, own = self._held_configuration, self.own
+        if held is None or own is None or self.was_removed or self.node.status_at == NEVER:
+            return False
+        return all(server.id != own.server.id for server in held.servers)
+
+    @property
     def speaks_for_cluster(self) -> bool:
         """Whether this sidecar can judge the cluster: its node belongs to it, and is not isolated."""
         return not self.isolated and not self.was_removed and not self.identities.is_outsider

@@ -33,7 +33,7 @@ from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
-from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.voters.standing import UNLISTED, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 from raft_exporter.views.failed_writes import FailedWrites, failed_writes
 from raft_exporter.views.recent_writes import RecentWrites
@@ -190,6 +190,11 @@ class MemberView(Struct, frozen=True):
     """Whether the member works, and the cluster would lose its quorum without it."""
     away_seconds: float | None = None
     """The time since the last contact, if the member is offline or this node is isolated. Else null."""
+
+    @property
+    def is_unlisted(self) -> bool:
+        """Whether the voter runs, but its own Raft configuration does not list it."""
+        return self.cause == UNLISTED.why
 
 
 class SightView(Struct, frozen=True):

@@ -34,6 +34,11 @@ _OWN_LIST: Final = (
     "The server does not report its members, so check the voters in the sidecar's settings: if some of them "
     "do not vote, as with redundancy zones, the quorum may be lost."
 )
+_IF_UNLISTED: Final = (
+    'A running voter does not count if it logs "not part of stable configuration". In that case, start '
+    "{others}. If that is impossible, stop that voter, and name it as lost too."
+)
+"""A Vault without a leader does not report its Raft configuration, so only its log shows this fault."""
 _KEEP_OFF: Final = (
     "Make sure that no old server can start again. If a disk has survived, use it instead of a snapshot."
 )
@@ -62,7 +67,9 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
         case Remedy.REPAIR:
             step = "Enough voters are running, but writes may be blocked. Fix the problem above."
             step += "" if node.reports_members else f" {_OWN_LIST}"
-            return _NOT_YET, [step, f"Repair the voters that it names. {_AGAIN}"]
+            others = _names((*plan.lost, *plan.unclear))
+            unlisted = [_IF_UNLISTED.format(others=others)] if others and node.has_leader is False else []
+            return _NOT_YET, [step, *unlisted, f"Repair the voters that it names. {_AGAIN}"]
         case Remedy.UNSEAL:
             sealed = TemplateContext(
                 [_name(member) for member in plan.survivors if member.sealed], profile=_profile(node)

@@ -46,6 +46,8 @@ class PlannedMember(Protocol):
     @property
     def sealed(self) -> bool: ...  # noqa: D102
     @property
+    def is_unlisted(self) -> bool: ...  # noqa: D102
+    @property
     def process_runs(self) -> bool | None: ...  # noqa: D102
 
 
@@ -125,7 +127,7 @@ def plan_recovery(
         lost=tuple(gone),
         unclear=tuple(unclear),
         voters=tuple(voters),
-        missing_voters=max(needed - len(remaining), 0),
+        missing_voters=max(needed - len(_able_to_vote(survivors)), 0),
         missing_entries=None if kept is None or newest is None else max(newest - kept, 0),
     )
 
@@ -155,7 +157,7 @@ def _is_unclear(member: PlannedMember) -> bool:
 
 def _remedy(survivors: Sequence[PlannedMember], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
     """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters."""
-    voters = _voters(survivors)
+    voters = _able_to_vote(survivors)
     running = [voter for voter in voters if not is_stopped(voter)]
     if sum(not voter.sealed for voter in running) >= needed:
         return Remedy.REPAIR if blocked or any(map(hangs, voters)) else Remedy.NOTHING
@@ -165,7 +167,7 @@ def _remedy(survivors: Sequence[PlannedMember], needed: int, *, blocked: bool, a
         return Remedy.CLARIFY
     if not survivors:
         return Remedy.RESTORE
-    return Remedy.REPAIR_SURVIVORS if any(map(hangs, voters or survivors)) else Remedy.RECOVER
+    return Remedy.REPAIR_SURVIVORS if any(map(hangs, _voters(survivors) or survivors)) else Remedy.RECOVER
 
 
 def runs(member: PlannedMember) -> bool:
@@ -190,6 +192,11 @@ def is_stopped(member: PlannedMember) -> bool:
 
 def _voters(members: Iterable[_M]) -> list[_M]:
     return [member for member in members if member.suffrage is Suffrage.VOTER]
+
+
+def _able_to_vote(members: Iterable[_M]) -> list[_M]:
+    """Return the voters, except those that their own Raft configuration does not list."""
+    return [voter for voter in _voters(members) if not voter.is_unlisted]
 
 
 def _last_entry(members: Iterable[PlannedMember]) -> int | None:

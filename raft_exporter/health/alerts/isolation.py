@@ -17,6 +17,7 @@ from raft_exporter.health.checks.quorum import LAST_RESORT, QUORUM_LOST, enough_
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.voters.standing import UNLISTED
 
 NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
@@ -58,6 +59,8 @@ def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> P
     lost, voters = lost_voters(state), len(state.members.voters)
     is_down = state.own is not None and state.own.is_voter and state.own.detected.state in DOWN
     here = f"The server on {own_name(state)} is unavailable too." if is_down else ""
+    if state.is_unlisted:
+        here = f"{own_name(state)} {UNLISTED.why}, so it does not count."
     return Problem(
         check=QUORUM_LOST,
         since=since,

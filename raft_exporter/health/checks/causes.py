@@ -92,6 +92,7 @@ OTHER_CLUSTER: Final = Cause(
 BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row in MEANINGS.items()}
 NOT_JOINED: Final = BY_SIGN[Sign.NOT_JOINED]
 REMOVED: Final = BY_SIGN[Sign.REMOVED]
+UNLISTED: Final = BY_SIGN[Sign.UNLISTED]
 UNRESOLVED: Final = BY_SIGN[Sign.UNRESOLVED]
 NO_POD: Final = Cause(
     "no_pod",
@@ -381,6 +382,8 @@ def why_lost(inputs: CheckInput, peers: Collection[str]) -> dict[Cause | None, l
 def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
     """Return the cause for one missing voter. None if no known cause fits."""
     member, absence = inputs.state.members[peer], inputs.voters[peer].absence
+    if peer in inputs.voter_input.unlisted:
+        return UNLISTED
     # A voter that keeps going offline usually has the absence ``REPEATED``. It does not if all other voters
     # have gone offline too, because ``standing.py`` takes that for rolling restarts. But a rolling restart
     # never loses the quorum. So while the quorum is lost, such a voter counts as crashing anyway.

@@ -75,7 +75,8 @@ _NOT_ACTIVE: Final = Cause(
 NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
     f"{_SEE_LOGS} If elections fail, check the network. If a new leader does not become active, check the "
-    "audit devices. If a server is not part of the stable configuration, restore its earlier node_id.",
+    'audit devices. A server that logs "not part of stable configuration" has a wrong node_id or peers.json: '
+    "start all other voters.",
 )
 SHORT_LIVED: Final = Cause(
     "short_lived",

@@ -100,6 +100,7 @@ A cluster without a quorum has no leader, and can't add or remove members.
 _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
+    causes.UNLISTED,
 }
 """The causes that can mean that a voter never returns. Their advice ends with ``LAST_RESORT``."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
@@ -120,6 +121,7 @@ _SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.HOST_SILENT: "Check power and network of {member}.",
     causes.NO_POD: "Find out why Kubernetes does not run {member}.",
     causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
+    causes.UNLISTED: "Check the node id of {member}, and any peers.json that {they} started with.",
 }
 """Short advice for each cause, to be joined into one text if the lost voters have different causes."""
 _UNTIL: Final = {
@@ -172,12 +174,16 @@ def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str
 
 
 def enough_of(lost: int, needed: int) -> str:
-    """Return a sentence that says how many of the ``lost`` voters must return. Empty for a single voter."""
+    """Return a sentence that says how many of the ``lost`` voters must return. Empty for a single voter.
+
+    The sentence does not promise that this is enough. A Vault without a leader hides its Raft configuration,
+    so the sidecar can't tell whether the remaining voters would vote.
+    """
     if lost < 2 or needed < 1:
         return ""
     if needed >= lost:
         return "All of them must return."
-    return "It is enough if one returns." if needed == 1 else f"It is enough if {needed} voters return."
+    return f"{'One' if needed == 1 else needed} of them must return."
 
 
 def _time_to_catch_up(inputs: CheckInput) -> float:

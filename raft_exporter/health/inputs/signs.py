@@ -58,6 +58,12 @@ MEANINGS: Final = {
         summary="{member} {has} no data, and {has} not joined the cluster.",
         step=f"{{join}} {NO_INIT} If joining fails, run raft-exporter doctor there.",
     ),
+    Sign.UNLISTED: Meaning(
+        failure=Failure.MEMBERSHIP,
+        summary="{member} {is} not in {its} own Raft configuration.",
+        step="Check the node id of {member}, and any peers.json that {they} started with. Start the other "
+        "voters: their leader corrects the configuration.",
+    ),
     Sign.EXPIRED: Meaning(
         failure=Failure.INVALID_CERTIFICATE,
         summary="{member} {has} an expired certificate.",

@@ -27,7 +27,7 @@ from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing, Voter
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.voters.voter_input import VoterInput, unlisted_members
 
 _STANDINGS: Final = {str(standing): standing for standing in Standing}
 _ABSENCES: Final = {str(absence): absence for absence in Absence}
@@ -101,10 +101,16 @@ class Vote:
         return True if has_answered else None
 
     def is_down(self, peer: str) -> bool:
-        """Return whether a member's own sidecar says that its process is gone, is sealed, or has no data."""
+        """Return whether a member's own sidecar says that its server can't vote.
+
+        Its process is then gone or sealed, has no data, or is not in its own Raft configuration.
+        """
         state, member = self._state, self._state.members.get(peer)
         has_no_data = member is not None and self.now - member.not_joined_at < state.thresholds.suspect_after
-        return self.process_runs(peer) is False or state.is_sealed(peer, self.now) or has_no_data
+        is_unlisted = peer in unlisted_members(state, self.now)
+        return (
+            self.process_runs(peer) is False or state.is_sealed(peer, self.now) or has_no_data or is_unlisted
+        )
 
     def follows_successor(self, peer: str) -> bool:
         """Return whether there is a leader, and the sidecar of ``peer`` says that ``peer`` only follows."""

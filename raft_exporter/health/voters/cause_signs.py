@@ -42,6 +42,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
         sidecar.api_sign,
         Sign.NOT_JOINED if sidecar.has_not_joined else None,
         Sign.TOKEN_REFUSED if sidecar.refused_token else None,
+        Sign.UNLISTED if voter_input.own_id in voter_input.unlisted else None,
         trends.certificate_change,
         Sign.NO_NEW_CONNECTIONS
         if _ignores_probes(voter_input) and not _lacks_entries(voter_input, trends)

@@ -108,6 +108,7 @@ class MemberFaults(Struct, frozen=True):
 _COUNTS: Final = Voter(Standing.COUNTS, takes_part=True)
 UNKNOWN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't see", takes_part=True)
 UNPROVEN: Final = Voter(Standing.UNKNOWN, "may be down, or cut off from this node")
+UNLISTED: Final = Voter(Standing.LOST, "is not in its own Raft configuration", Absence.FAILED)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
 _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
@@ -185,6 +186,8 @@ def _voter(voter_input: VoterInput, member: Member, log: LogHistory, faults: Mem
 
     A voter that looks well at this moment is still at risk if it keeps crashing, or has only just returned.
     """
+    if member.server.id in voter_input.unlisted:
+        return UNLISTED
     failure = _failure(voter_input, member, log, faults)
     if failure is None:
         voter = _doubt(voter_input, member, log, faults)

@@ -5,10 +5,11 @@ No other module in ``voters`` reads the cluster state directly.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from msgspec import Struct
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.membership import Members
@@ -32,6 +33,8 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     """
     overrides: Mapping[str, Override]
     sealed: frozenset[str]
+    unlisted: frozenset[str]
+    """The members that have no leader, and that their own Raft configuration does not list."""
 
     own_id: str | None
     node_up: bool
@@ -62,6 +65,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             has_configuration=state.configuration is not None,
             overrides=state.overrides,
             sealed=frozenset(peer for peer in state.members if state.is_sealed(peer, now)),
+            unlisted=frozenset(unlisted_members(state, now)),
             own_id=state.node.id,
             node_up=state.node_up(now),
             node_leader=state.node.leader_id,
@@ -87,3 +91,13 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     def reports_within(self, seconds: float) -> dict[str, ReceivedReport]:
         """Return the reports that are younger than ``seconds``, by reporter, even those of isolated nodes."""
         return {peer: received for peer, received in self.reports.items() if self.now - received.at < seconds}
+
+
+def unlisted_members(state: ClusterState, now: float) -> Iterator[str]:
+    """Yield the members without a leader that their own Raft configuration does not list."""
+    if state.is_unlisted:
+        yield state.node.id or ""
+    for peer, received in state.reports.latest().items():
+        is_current = now - received.at < state.thresholds.gone_after and not received.leader
+        if is_current and (peer, Sign.UNLISTED) in received.assessment.signs:
+            yield peer

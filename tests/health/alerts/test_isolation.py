@@ -27,14 +27,14 @@ def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
     )
     assert check.summary.startswith("n1 and n3 are unreachable from n2.")
     assert check.title == "n2 can't reach a majority of the voters."
-    assert "It is enough if one returns." in health.suspected.text
+    assert "One of them must return." in health.suspected.text
     assert all(words in health.suspected.action for words in ("network", "power", "recovery-plan"))
     assert sidecars["n2"].health.ledger.resolved["quorum_at_risk", ""].notified_at is not None
 
 
 @pytest.mark.parametrize(
     ("lost", "needed", "text"),
-    [(1, 1, ""), (2, 2, "All of them must return."), (4, 2, "It is enough if 2 voters return.")],
+    [(1, 1, ""), (2, 2, "All of them must return."), (4, 2, "2 of them must return.")],
 )
 def test_it_says_how_many_must_return(lost, needed, text):
     assert enough_of(lost, needed) == text
