@@ -119,6 +119,7 @@ def test_the_role_for_the_pods_has_the_policy(sh, home):
     sh(outside_a_pod, "vault", **variables)
     role = server.call("GET", "/v1/auth/kubernetes/role/raft-exporter")["data"]
     assert (role["token_policies"], role["bound_service_account_names"]) == (["raft-exporter"], ["vault"])
+    assert role["token_no_default_policy"] is True
     assert "cubbyhole/" in server.call("GET", "/v1/sys/policies/acl/raft-exporter")["data"]["policy"]
 
 
