@@ -89,6 +89,8 @@ class ServerConnection(NamedTuple):
         reason = reason.replace(self.token.reveal(), "***") if self.token else reason
         if 300 <= answer.status < 400:
             reason = "it redirects to another server, and setup does not follow"
+        elif "No cluster leader" in reason:
+            reason = "the cluster has no leader, and setup needs one: repair the cluster, and run setup again"
         raise SetupError(one_line(f"{self.url}{path}: status {answer.status}: {reason[:200]}"), answer.status)
 
 

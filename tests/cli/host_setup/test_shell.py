@@ -72,6 +72,12 @@ def test_a_redirect_is_not_followed(serve):
     assert other.tokens == []
 
 
+def test_a_cluster_without_a_leader_is_to_be_repaired_first(serve):
+    serve((500, {"errors": ["No cluster leader"]}))
+    with pytest.raises(SetupError, match="repair the cluster, and run setup again"):
+        shell.administrator(VAULT, ["ours"])
+
+
 def test_an_error_is_one_line_without_the_token(serve):
     serve((500, {"errors": ["1 error:\n\t* hush is bad\n"]}))
     with pytest.raises(SetupError, match=r"status 500: 1 error: \* \*\*\* is bad$"):
