@@ -30,7 +30,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token
+from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token, servers_reject_certificates
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 
@@ -543,14 +543,8 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
-    """Return a finding if the servers seem to reject each other's certificates. Otherwise, None.
-
-    A certificate that a sidecar does not trust may only show that the sidecar's CA file is old. But if a
-    server with a trusted certificate has no leader, it can't work with the others either.
-    """
-    leaderless = [peer for peer, each in inputs.voter_input.credible.items() if each.assessment.leaderless]
-    has_witness = any(causes.observed(inputs, peer) is None for peer in leaderless)
-    finding = _with_sign(inputs) if has_witness and inputs.sidecar.profile.raft_uses_api_certificate else None
+    """Return a finding if the servers seem to reject each other's certificates. Otherwise, None."""
+    finding = _with_sign(inputs) if servers_reject_certificates(inputs) else None
     return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
 
 

@@ -269,6 +269,23 @@ _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
 }
 
 
+_REJECTED_BY_SERVERS: Final[dict[Sign | None, Cause]] = {
+    sign: replace(causes.BY_SIGN[sign], name=f"rejected_{sign}")
+    for sign in signs_of(Failure.UNTRUSTED_CERTIFICATE)
+}
+
+
+def servers_reject_certificates(inputs: CheckInput) -> bool:
+    """Return whether the other servers, too, seem to reject a certificate that this sidecar does not trust.
+
+    By itself, such a certificate may only show that the sidecar's CA file is old. But if a server with a
+    trusted certificate has no leader, it can't work with the others either.
+    """
+    leaderless = (peer for peer, each in inputs.voter_input.credible.items() if each.assessment.leaderless)
+    has_witness = any(causes.observed(inputs, peer) is None for peer in leaderless)
+    return has_witness and inputs.sidecar.profile.raft_uses_api_certificate
+
+
 _RENEW: Final = (
     "Renew the certificate on {member}, and on each host with a copy (raft-exporter setup --replace tls). "
     "raft-exporter doctor names the file."
@@ -288,6 +305,8 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
     if expired := inputs.sidecar.expired_api_file:
         yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(inputs.sidecar.unix_time))
     elif cause := _BAD_CERTIFICATES.get(inputs.sidecar.api_sign):
+        if servers_reject_certificates(inputs):
+            cause = _REJECTED_BY_SERVERS[inputs.sidecar.api_sign]
         yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
     elif down:
         cause = _API_FAILURES.get(inputs.sidecar.node_failure)
@@ -306,7 +325,12 @@ SOURCE_DOWN: Final = HealthCheck(
     step="Run raft-exporter doctor on {member}.",
     condition=_source_down,
     subject=Subject.NODE,
-    causes=(*_API_FAILURES.values(), *_BAD_CERTIFICATES.values(), _OWN_CERTIFICATE),
+    causes=(
+        *_API_FAILURES.values(),
+        *_BAD_CERTIFICATES.values(),
+        *_REJECTED_BY_SERVERS.values(),
+        _OWN_CERTIFICATE,
+    ),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),
 )

@@ -86,13 +86,13 @@ def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for
     assert ("does not trust" in page.title, "node.api.tls.ca_file" in page.step) == (True, True)
 
 
-def with_other_ca(system, untrusted):
+def with_other_ca(system, untrusted, key=("writes_unknown", "")):
     """No server has a leader, and the sidecars on the ``untrusted`` hosts can't ask their servers."""
     sidecars = Sidecars().configure(profile=profile_of(system))
     sidecars.configure(*untrusted, api_sign=Sign.OTHER_CA, node_error="TLS", node_failure="tls").leader = ""
     for node in untrusted:
         sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
-    return sidecars.run(70)["n3"].health.exported.series["writes_unknown", ""].problem
+    return sidecars.run(70)["n3"].health.exported.series[key].problem
 
 
 def test_the_page_is_about_the_servers_if_one_with_a_trusted_certificate_has_no_leader():
@@ -136,3 +136,11 @@ def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():
     assert names_all(
         f"{page.title} {page.step}", "All servers reject", "Try a write", "snapshot was restored"
     )
+
+
+@examples(
+    "untrusted, names_sidecar", {"two of three": (("n2", "n3"), False), "all": (("n1", "n2", "n3"), True)}
+)
+def test_the_ticket_names_the_sidecars_files_only_if_they_can_be_the_cause(untrusted, names_sidecar):
+    ticket = with_other_ca("consul", untrusted, ("source_down", "n3"))
+    assert ("node.api.tls" in ticket.step) is names_sidecar
