@@ -41,6 +41,13 @@ _UNSAVED: Final = 100_000
 
 This number is more than ten times what hashicorp/raft and its products expect.
 """
+_LARGE_DATA: Final = 100 * 2**20
+"""The size in bytes from which a part of the Raft data may be what fills a disk."""
+_DATA_PARTS: Final = {
+    "log": "The Raft log (raft.db or wal) takes",
+    "snapshots": "The snapshots take",
+    "state": "The server's database takes",
+}
 
 
 def _node_isolated(inputs: CheckInput) -> Iterator[Finding]:
@@ -189,6 +196,20 @@ LOG_GROWING: Final = HealthCheck(
         needs=(SNAPSHOTS,), can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None
     ),
 )
+
+
+def _largest_data(inputs: CheckInput) -> str:
+    """Return a sentence about the largest part of the node's Raft data. Empty if all parts are small."""
+    sizes = inputs.sidecar.data_bytes
+    part = max(sizes, key=sizes.__getitem__, default="")
+    return f"{_DATA_PARTS[part]} {sizes[part] // 2**20} MiB." if sizes.get(part, 0) >= _LARGE_DATA else ""
+
+
+def _disk_full_soon(inputs: CheckInput) -> Iterator[Finding]:
+    if inputs.trends.disk:
+        yield Finding(detail=f"{inputs.trends.disk} {_largest_data(inputs)}".strip())
+
+
 DISK_FULL: Final = HealthCheck(
     name="disk_full",
     alert="RaftDiskFull",
@@ -197,7 +218,7 @@ DISK_FULL: Final = HealthCheck(
     summary="{member}'s disk is full.",
     solved="{member}'s disk was full.",
     step=causes.FULL_DISK.step,
-    condition=lambda inputs: [Finding()] if inputs.sidecar.disk_is_full else [],
+    condition=lambda inputs: [Finding(detail=_largest_data(inputs))] if inputs.sidecar.disk_is_full else [],
     subject=Subject.NODE,
     show_pending=True,
     detection=CheckDetection(needs=(DISK,), can_tell=has_disk),
@@ -211,7 +232,7 @@ DISK_FULL_SOON: Final = HealthCheck(
     summary="{member} is running out of disk space.",
     solved="{member} was running out of disk space.",
     step="Free up disk space on {member}. A server stops when its disk is full.",
-    condition=lambda inputs: [Finding(detail=inputs.trends.disk)] if inputs.trends.disk else [],
+    condition=_disk_full_soon,
     subject=Subject.NODE,
     detection=CheckDetection(
         needs=(DISK,),

@@ -144,3 +144,18 @@ def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():
 def test_the_ticket_names_the_sidecars_files_only_if_they_can_be_the_cause(untrusted, names_sidecar):
     ticket = with_other_ca("consul", untrusted, ("source_down", "n3"))
     assert ("node.api.tls" in ticket.step) is names_sidecar
+
+
+@examples(
+    "free, log, detail",
+    {
+        "full": (0, 700, "The Raft log (raft.db or wal) takes 700 MiB."),
+        "nearly full": (50, 700, "Only 50 MiB are left. The Raft log (raft.db or wal) takes 700 MiB."),
+        "filled by other files": (50, 30, "Only 50 MiB are left."),
+    },
+)
+def test_a_ticket_about_the_disk_names_a_large_part_of_the_raft_data(free, log, detail):
+    story = Story()
+    story.sidecar = SidecarStatus(free_disk=free * 2**20, data_bytes={"snapshots": 2**20, "log": log * 2**20})
+    story.run(62.0, leading(), *ALL, every=1.0)
+    assert texts(story)["disk_full_soon" if free else "disk_full"][1] == detail
