@@ -18,12 +18,42 @@ from raft_exporter.cli.exit_codes import reported
 
 _CONTEXT: Final = {"auto_envvar_prefix": "RAFT_EXPORTER", "help_option_names": ["-h", "--help"]}
 _TASKS: Final = {
-    "Set up": ("setup", "run", "check-config", "rules", "dashboards", "demo"),
-    "Check the monitoring": ("doctor", "test-alert", "healthcheck", "probe"),
-    "Handle an incident": ("health", "status", "events", "recovery-plan"),
-    "Do planned work": ("safe-to-restart", "maintenance", "override"),
-    "Review an incident": ("bundle", "report", "rehearse"),
+    "Set up": {
+        "setup": "Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.",
+        "run": "Run the sidecar.",
+        "check-config": "Check a configuration file.",
+        "rules": "Write the Prometheus alert and recording rules.",
+        "dashboards": "Write the Grafana dashboards.",
+        "demo": "Run a demo cluster on this machine.",
+    },
+    "Check the monitoring": {
+        "doctor": "Show what is wrong, what has changed, and what the server log says.",
+        "test-alert": "Test alert delivery end to end.",
+        "healthcheck": "Check that a sidecar responds.",
+        "probe": "Query the Raft port of a node.",
+    },
+    "Handle an incident": {
+        "health": "Show what is wrong with the cluster, and what to do.",
+        "status": "Show the state of the cluster.",
+        "events": "Show the event log of a sidecar.",
+        "recovery-plan": "Show how to recover a cluster that has lost its quorum.",
+    },
+    "Do planned work": {
+        "safe-to-restart": "Check that a server can be restarted safely.",
+        "maintenance": "Restart or replace servers in turn, without alerts.",
+        "override": "Set, clear and list overrides of member states.",
+    },
+    "Review an incident": {
+        "bundle": "Collect the data of all sidecars in one file.",
+        "report": "Write the timeline of an incident as Markdown.",
+        "rehearse": "Test other thresholds with recent evidence.",
+    },
 }
+"""The commands by task, with their summaries.
+
+A summary is a copy of the first sentence of the command's docstring, so that ``--help`` imports no command. A
+test compares the two.
+"""
 _COMMANDS: Final = sorted(name for names in _TASKS.values() for name in names)
 
 
@@ -53,11 +83,9 @@ class _Main(click.Group):
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """List the commands by task."""
         width = max(map(len, _COMMANDS))
-        for task, names in _TASKS.items():
+        for task, summaries in _TASKS.items():
             with formatter.section(task):
-                formatter.write_dl(
-                    [(name.ljust(width), self.commands[name].get_short_help_str(80)) for name in names]
-                )
+                formatter.write_dl([(name.ljust(width), summary) for name, summary in summaries.items()])
 
 
 @click.group(cls=_Main, commands=_Commands(), context_settings=_CONTEXT)

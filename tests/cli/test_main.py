@@ -38,10 +38,16 @@ def test_the_help_lists_each_command_once_under_its_task():
     assert "\nDo planned work:\n  safe-to-restart " in text
 
 
-def imported_by(command):
+def test_the_help_lists_each_command_with_the_first_sentence_of_its_own_help():
+    text = re.sub(r"\n {3,}", " ", printed("--help").partition("Set up:")[2])
+    listed = dict(re.findall(r"^  ([a-z-]+)  +(.+)", text, re.MULTILINE))
+    assert listed == {name: command.get_short_help_str(80) for name, command in main.commands.items()}
+
+
+def imported_by(*command):
     code = (
         "import sys, raft_exporter.cli\n"
-        f"raft_exporter.cli.main([{command!r}, '--help'], standalone_mode=False)\n"
+        f"raft_exporter.cli.main({[*command, '--help']!r}, standalone_mode=False)\n"
         "print(*sys.modules)"
     )
     return set(subprocess.check_output([sys.executable, "-c", code], text=True).split())
@@ -58,6 +64,12 @@ def imported_by(command):
 )
 def test_a_command_imports_only_what_it_needs(command, unwanted):
     assert unwanted & imported_by(command) == set()
+
+
+def test_the_help_imports_no_command():
+    assert {name for name in imported_by() if name.startswith("raft_exporter.cli.")} == {
+        "raft_exporter.cli.exit_codes"
+    }
 
 
 def test_healthcheck_imports_almost_nothing():
