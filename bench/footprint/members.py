@@ -37,7 +37,7 @@ _HOST: Final = "127.0.0.1"
 _REPORT: Final = "/api/v1/report"
 _INTERVAL: Final = 0.5
 _CALM_INTERVAL: Final = 1.5
-"""Seconds between two requests of a sidecar: while a member is down, and while all are online."""
+"""Seconds between two requests of a sidecar: at its fast pace, and at its calm pace."""
 _ANSWERS: Final = ReportedMember(
     "", silence=1 / 7, heartbeat=1 / 3, raft=1 / 7, host=1 / 7, port_answered=True
 )
@@ -64,6 +64,8 @@ class Members:
         self._ports: dict[str, asyncio.Server] = {}
         self._down: set[str] = set()
         self._bodies: dict[str, bytes] = {}
+        self._asked_at: dict[str, float] = {}
+        self._interval = _CALM_INTERVAL
 
     @contextlib.asynccontextmanager
     async def serving(self) -> AsyncIterator[None]:
@@ -112,7 +114,10 @@ class Members:
         return sum(OWN in choose_reporters(self.ids, peer, None, self.voters) for peer in self.ids)
 
     async def ask_for_reports(self, url: str) -> None:
-        """Fetch the report of the real sidecar as the others do: each has its own connection and phase."""
+        """Fetch the report of the real sidecar as the others do: each has its own connection and phase.
+
+        They ask at the pace at which the real sidecar asks them, as sidecars of the same version would.
+        """
         askers = self.askers
         async with asyncio.TaskGroup() as tasks:
             for number in range(askers):
@@ -121,7 +126,7 @@ class Members:
     async def _ask(self, url: str, phase: float) -> None:
         async with aiohttp.ClientSession(raise_for_status=True) as session:
             while True:
-                interval = _INTERVAL if self._down else _CALM_INTERVAL
+                interval = self._interval
                 await asyncio.sleep(interval - (time.monotonic() + phase * interval) % interval)
                 with contextlib.suppress(aiohttp.ClientConnectionError, aiohttp.ClientPayloadError):
                     async with session.get(url + _REPORT) as answer:
@@ -170,9 +175,17 @@ class Members:
             self._bodies[peer] = encode(report)
         return self._bodies[peer]
 
+    def _follow_pace(self, peer: str) -> None:
+        """Choose the interval that is nearest to the time since the last request for this member's report."""
+        now = time.monotonic()
+        passed = now - self._asked_at.get(peer, now - _CALM_INTERVAL)
+        self._asked_at[peer] = now
+        self._interval = min((_INTERVAL, _CALM_INTERVAL), key=lambda each: abs(each - passed))
+
     async def _serve_report(self, peer: str, stack: contextlib.AsyncExitStack) -> str:
         async def answer(_: web.Request) -> web.Response:
             self.reports += 1
+            self._follow_pace(peer)
             return web.Response(body=self._report(peer), content_type="application/json")
 
         app = web.Application()

@@ -224,19 +224,24 @@ class ClusterState:
 
     def detection_interval(self, now: float) -> float:
         """Return the seconds until :meth:`detect` has to be called again."""
-        if self.all_answer(now):
+        if self.is_calm(now):
             return self.thresholds.unit / 2
         # A large cluster gets a longer interval to save CPU time: each call judges all members, and such a
         # cluster often has a member that is down.
         return self.thresholds.unit / (4 if self.is_large else 10)
 
-    def all_answer(self, now: float) -> bool:
-        """Return whether all members are online, and each had contact with this sidecar within the last T.
+    def is_calm(self, now: float) -> bool:
+        """Return whether no member needs close watching, so that the sidecar can work at a slower pace.
 
-        T is the HeartbeatTimeout, limited to between 0.3 and 1 s.
+        Each member must be online, and have had contact with this sidecar within the last T. T is the
+        HeartbeatTimeout, limited to between 0.3 and 1 s.
+
+        The exception is an offline member without a vote. It does not affect the quorum, and a large cluster
+        often has one for days.
         """
         return bool(self.members) and all(
-            member.detected.state is State.ONLINE and member.without_contact(now) < self.thresholds.unit
+            (member.detected.state is State.ONLINE and member.without_contact(now) < self.thresholds.unit)
+            or (member.detected.state is State.OFFLINE and not member.is_voter)
             for member in self.members.values()
         )
 

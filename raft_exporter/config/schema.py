@@ -448,8 +448,8 @@ class ReportsConfig(Struct, frozen=True):
         Interval | None,
         Meta(
             description="Time between two requests to a sidecar. By default, it is 1.5 T while all members "
-            "are online, and half of T otherwise. A value that you set applies in both cases, "
-            "and is limited to T."
+            "are online, apart from offline non-voters, and half of T otherwise. A value that you set "
+            "applies in both cases, and is limited to T."
         ),
     ] = None
     timeout: Annotated[

@@ -330,7 +330,7 @@ class HealthChecks:
         """
         state, now = inputs.state, inputs.now
         is_sure = QUORUM_AT_RISK.name not in self.findings.cant_tell.checks and not state.isolated
-        if self._is_quiet(state) and state.all_answer(now) and now - self.writes.latest.at < SAMPLE_INTERVAL:
+        if self._is_quiet(state) and state.is_calm(now) and now - self.writes.latest.at < SAMPLE_INTERVAL:
             self._was_well, self._last = is_sure, (None, {})
             # In a healthy cluster, the only use of a verdict is an entry in the record of writes every
             # ``SAMPLE_INTERVAL``. Skipping the other verdicts saves CPU.

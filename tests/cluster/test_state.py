@@ -11,11 +11,12 @@ from raft_exporter.cluster.evidence import (
     Role,
     RoleChanged,
     StatusLost,
+    Suffrage,
 )
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import Reason, State
-from tests.cluster.story import N1, N2, N3, Story, answered, examples, leading, probe, refused, status
+from tests.cluster.story import N1, N2, N3, N4, Story, answered, examples, leading, probe, refused, status
 
 
 def test_a_leader_detects_followers_by_heartbeats_and_itself_by_its_status(story):
@@ -130,6 +131,19 @@ def test_detection_is_less_frequent_while_all_members_are_online_and_were_heard_
     story.repeat(4.0, probe("n1"), probe("n2"), refused("n3"))
     assert story.state("n3") is State.OFFLINE
     assert story.table.detection_interval(4.0) == 0.1
+
+
+@examples("then", {"a voter is silent": (), "a voter refuses": (refused("n3"),)})
+def test_an_offline_non_voter_leaves_the_cluster_calm_until_a_voter_fails(then):
+    story = Story(N1, N2, N3, replace(N4, suffrage=Suffrage.NONVOTER))
+    others = (probe("n1"), probe("n2"))
+    story.repeat(3.0, *others, probe("n3"), probe("n4"))
+    story.repeat(3.5, *others, probe("n3"), refused("n4"))
+    assert (story.state("n4"), story.table.is_calm(3.5)) == (State.SUSPECT, False)
+    story.repeat(4.0, *others, probe("n3"), refused("n4"))
+    assert (story.state("n4"), story.table.is_calm(4.0)) == (State.OFFLINE, True)
+    story.repeat(5.0, *others, refused("n4"), *then)
+    assert not story.table.is_calm(5.0)
 
 
 def test_detection_is_less_frequent_with_more_than_nine_members():

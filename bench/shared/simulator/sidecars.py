@@ -192,7 +192,7 @@ class Sidecar:
         observed = self._clock.tick(now)
         isolated = self.state.isolated
         self._detect(observed, now)
-        calm = self.state.all_answer(observed)
+        calm = self.state.is_calm(observed)
         for fetcher in self._fetchers:
             fetcher.calm = calm
         for peer in self.nodes:

@@ -21,7 +21,7 @@ from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedN
 _log = logging.getLogger(__name__)
 
 _CALM_RESTS: Final = 2
-"""How many intervals a fetcher skips while all members are online."""
+"""How many intervals a fetcher skips while the cluster is calm."""
 
 
 class FetchTiming(Struct, frozen=True):
@@ -54,9 +54,9 @@ class FetchTiming(Struct, frozen=True):
         """Return how many seconds this sidecar may delay a request for its report.
 
         The delay lets it answer several requests with one report. Meanwhile, the asking sidecar relies on the
-        previous report, which must not expire. So the delay is at most 0.4 request intervals. While all
-        members are online (``calm``), the sidecars ask less often and the previous report is older, so the
-        limit is 0.2 intervals.
+        previous report, which must not expire. So the delay is at most 0.4 request intervals. While the
+        cluster is ``calm``, the sidecars ask less often and the previous report is older, so the limit is
+        0.2 intervals.
         """
         return min(self.interval * (0.2 if calm else 0.4), self.timeout / 4)
 
@@ -70,7 +70,7 @@ class FetchLoop(ABC):
         self.peer = peer
         self.timing = timing
         self.calm = False
-        """Whether all members are online. The loop then fetches only every third report."""
+        """The result of ``ClusterState.is_calm``. The loop then fetches only every third report."""
         self._take = take
         self._failures = 0
 

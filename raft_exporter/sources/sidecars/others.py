@@ -100,7 +100,7 @@ class OtherSidecars:
     def update(self, now: float) -> None:
         """Start and stop fetchers, so that there is one for each member whose sidecar has a known address."""
         self._updated_at = now
-        timing, calm = self._timing(), self._config.interval is None and self._state.all_answer(now)
+        timing, calm = self._timing(), self._config.interval is None and self._state.is_calm(now)
         self.report_gap = timing.report_gap(calm=calm) if self._state.is_large else 0.0
         if not self._config.enabled:
             self._fetchers.assign({})
