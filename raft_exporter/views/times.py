@@ -21,12 +21,6 @@ def duration(seconds: float | None) -> str:
     return f"{whole // 3600}h{whole % 3600 // 60:02d}m"
 
 
-def latency(seconds: float) -> str:
-    """Format the time of one request, for example ``4 ms`` or ``1.6 s``."""
-    milliseconds = max(round(seconds * 1000), 1)
-    return f"{milliseconds} ms" if milliseconds < 1000 else f"{seconds:.1f} s"
-
-
 def local_time(at: float) -> str:
     """Format a Unix time as local time with UTC offset, or as a number if it is out of range."""
     when = _local(at)

@@ -63,16 +63,17 @@ def all_disks(exam):
 
 
 def network(exam):
-    """Nomad's leader steps down if a round trip takes as long as its lease of 0.5 s."""
-    seconds = 0.2 if exam.cluster.kind.has_short_lease else 0.3
+    """The delay grows in two steps. A sudden delay would end the short lease of Nomad's leader."""
 
     @contextmanager
     def delayed():
         with slow_links(exam.cluster) as delay:
-            delay(seconds)
+            delay(0.15)
+            time.sleep(2)
+            delay(0.3)
             yield
 
-    _expect_ticket(exam, f"each way takes {seconds * 1000:.0f} ms", delayed(), "The network between")
+    _expect_ticket(exam, "each way takes 300 ms", delayed(), "The network between")
 
 
 def heavy_load(exam):

@@ -31,7 +31,7 @@ def output(seconds, *, in_terminal):
 
 
 @pytest.mark.parametrize(
-    ("seconds", "shown"), [(0.0002, "1 ms"), (0.0124, "12 ms"), (0.9996, "1.0 s"), (1.64, "1.6 s")]
+    ("seconds", "shown"), [(0.0002, "1 ms"), (0.0124, "12 ms"), (0.9996, "1 s"), (1.64, "1.6 s")]
 )
 def test_a_terminal_shows_the_latency(seconds, shown):
     assert f"{VOTERS}, write latency {shown}" in output(seconds, in_terminal=True)

@@ -50,17 +50,20 @@ class CommitTimes:
         self.usual: float | None = None
         """The usual commit time in seconds: the median of the periods that were not slow."""
 
-    def problem(self, count: int, total: float, now: float, before: float | None = None) -> str:
+    def problem(
+        self, count: int, total: float, now: float, before: float | None = None, *, compares: bool = True
+    ) -> str:
         """Return a sentence about slow commits, or an empty text if they are not slow.
 
         ``count`` and ``total`` are counters: the number of all commits so far, and the sum of their seconds.
-        ``before`` is the usual commit time of earlier leaders, from their sidecars' reports.
+        ``before`` is the usual commit time of earlier leaders, from their sidecars' reports. Unless it
+        ``compares`` with the usual time, only commits of ``_ALWAYS_SLOW`` are slow.
         """
         start, count_before, total_before = self._start
         new = count - count_before
         if new >= _MIN_COMMITS and now - start >= _COMMIT_SPAN:
             self.latest = (total - total_before) / new
-            self._problem = self._compare(self.latest, before)
+            self._problem = self._compare(self.latest, before, compares=compares)
         elif now - start >= 60:
             self._problem = ""
         else:
@@ -68,12 +71,13 @@ class CommitTimes:
         self._start = now, count, total
         return self._problem
 
-    def _compare(self, latest: float, before: float | None) -> str:
+    def _compare(self, latest: float, before: float | None, *, compares: bool) -> str:
         is_known = len(self._means) >= _USUAL_SPANS
         usual = self.usual if is_known else before
         took = f"A commit takes {latest * 1000:.0f} ms"
         factor = _STILL_SLOWER if self._problem else _SLOWER
-        if usual is not None and latest >= max(_SLOW_COMMIT, factor * usual):
+        limit = _SLOW_COMMIT if compares else _ALWAYS_SLOW
+        if usual is not None and latest >= max(limit, factor * usual):
             return f"{took}, {'usually' if is_known else 'with an earlier leader'} {usual * 1000:.0f} ms."
         if latest >= _ALWAYS_SLOW:
             return f"{took}."

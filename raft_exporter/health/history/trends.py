@@ -139,9 +139,7 @@ class Trends:
         self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
-        reported = (received.report.commit_seconds for received in state.reports.latest().values())
-        before = max((seconds for seconds in reported if seconds is not None), default=None)
-        self.slow_commits = self._commits.problem(*state.node.timers.get(Timer.COMMIT, (0, 0.0)), now, before)
+        self._update_commits(state, now)
         self.disk = self._disk.problem(sidecar.free_disk, now)
         self.disk_full_at = now if sidecar.disk_is_full else self.disk_full_at
         status = state.recent_status(now)
@@ -166,6 +164,19 @@ class Trends:
         self.slow_writes.update(writes.latest, paged_at=outage_paged_at)
         if self.steps.is_due(now):
             self._update_steps(state, leader.id, now)
+
+    def _update_commits(self, state: ClusterState, now: float) -> None:
+        """Update ``slow_commits``.
+
+        Commits that are only slower than usual count if the operator has set up telemetry or the observer.
+        Each sidecar gets the timers from its server's API, and those must stay silent if the leadership
+        moves to a distant region.
+        """
+        reported = (received.report.commit_seconds for received in state.reports.latest().values())
+        before = max((seconds for seconds in reported if seconds is not None), default=None)
+        up, (count, total) = state.inputs.up, state.node.timers.get(Timer.COMMIT, (0, 0.0))
+        has_only_api = "node" in up and not (up.get("telemetry") or up.get("observer"))
+        self.slow_commits = self._commits.problem(count, total, now, before, compares=not has_only_api)
 
     def _update_steps(self, state: ClusterState, leader: str | None, now: float) -> None:
         member = state.members.get(leader or "")

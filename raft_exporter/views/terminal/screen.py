@@ -12,6 +12,7 @@ from rich.text import Text
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.health.alerts.remote import ONLY_API
+from raft_exporter.health.inputs.durations import briefly
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
 from raft_exporter.views.terminal import COLOURS
@@ -27,7 +28,7 @@ from raft_exporter.views.terminal.members import (
 )
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.problems import EffectLine, problems
-from raft_exporter.views.times import duration, latency, short_time
+from raft_exporter.views.times import duration, short_time
 from raft_exporter.views.wording import index, leader_text, voters_and_tolerance
 from raft_exporter.views.wording import names as names_of
 
@@ -204,7 +205,7 @@ def _head(view: ClusterView, *, in_terminal: bool) -> Text:
     )
     # Only in a terminal, because a script can take the end of this line as the failure tolerance.
     if in_terminal and (seconds := view.health.write_latency_seconds) is not None:
-        head.append(f", write latency {latency(seconds)}")
+        head.append(f", write latency {briefly(seconds)}")
     if node.id is not None and view.members and not any(member.own for member in view.members):
         head.append("\nthis node was removed from the cluster", "bold red")
     if node.isolated and not view.health.unknown.startswith(ONLY_API):

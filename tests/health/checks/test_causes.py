@@ -316,6 +316,19 @@ def test_the_host_with_the_wrong_clock_is_named(clocks, facts):
     assert all(names_all(summary, "n1", fact) for fact, summary in zip(facts, story.summaries(), strict=True))
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("sources", "seconds", "is_slow"),
+    [(["node"], 0.3, False), (["node"], 0.6, True), (["node", "telemetry"], 0.3, True)],
+)
+def test_a_leader_in_a_distant_region_is_slow_only_by_its_telemetry(sources, seconds, is_slow):
+    story = healthy()
+    story.table.inputs.up |= dict.fromkeys(sources, True)
+    earlier = report("n2", commit_seconds=0.002)
+    story.run(170.0, leading(), *ALL, earlier, Timed(Timer.COMMIT, 1, seconds), every=1.0)
+    assert ("commit_slow" in story.names()) is is_slow
+
+
 def test_a_new_leader_is_compared_with_the_slowest_of_its_predecessors():
     story = healthy()
     earlier = report("n2", commit_seconds=0.002), report("n3", commit_seconds=0.01)
