@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from raft_exporter.health.checks.check import Key
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -29,7 +30,8 @@ def folds_of(
     each problem to the main problem of its incident.
 
     ``is_blocked`` is whether writes are blocked. ``quorum_at_risk`` is then marked as ``REPEATED``, because
-    its warning that one more failure would stop writes is out of date.
+    its warning that one more failure would stop writes is out of date. So is a leader that does not serve
+    requests, below ``no_leader``.
     """
     shown: dict[Key, Problem] = {}
     folds = {}
@@ -37,6 +39,7 @@ def folds_of(
         first = shown.setdefault(incidents[problem.key], problem)
         if first is not problem:
             is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
+            is_outdated |= first.check is NO_LEADER and problem.check is LEADER_UNRESPONSIVE
             folds[problem.key] = REPEATED if is_outdated or _is_named(problem, first) else RELATED
     return folds
 

@@ -3,6 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import RequestServed, Role, WriteResult
+from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import names_all, unanswered
 from tests.health.alerts.profiles import KEYS
 from tests.health.sidecars import ProbingSidecars, Sidecars
@@ -95,3 +96,11 @@ def test_the_views_show_the_leader_that_the_page_names():
     assert {each.leader for each in sidecars.verdicts()} == {None}
     assert (view.leadership, view.members[0].role) == (("n1", True), Role.LEADER)
     assert "The leader n1" in view.health.checks[0].title
+
+
+def test_a_cluster_without_a_leader_does_not_also_have_one_that_serves_no_requests():
+    sidecars = unserved()
+    sidecars.leader = ""
+    health = fail_requests(sidecars, range(16, 28)).view("n2").health
+    assert [each.check for each in health.checks] == ["no_leader", "leader_unresponsive"]
+    assert [each.related for each in problem_texts(health)] == [""]
