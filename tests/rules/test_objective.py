@@ -6,18 +6,21 @@ import subprocess
 from pathlib import Path
 
 import pytest
+import yaml
 
 from generators.reference.metrics import QUERIES
 from lab.programs import find
 from tests.grafana.promtool import evaluate
+from tests.grafana.queries import load, queries
 
 pytestmark = pytest.mark.lab  # they need promtool
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "availability.md").read_text()
 (RULES,) = re.findall(r"(?ms)^```yaml\n(.*?)^```$", PAGE)
-AVAILABILITY, UNKNOWN = re.findall(r"(?m)^1 - .*", PAGE)
+AVAILABILITY, UNKNOWN, BUDGET = re.findall(r"(?m)^1 - .*", PAGE)
 (TOLERANCE,) = (query for meaning, query in QUERIES.items() if meaning.startswith("No further voter"))
+COUNTER = "raft_cluster_writes_blocked_seconds_total"
 NODES = ("n1", "n2", "n3")
 INTERVAL = 15
 BEGIN, END = 7 * 3600, 10 * 3600
@@ -62,19 +65,24 @@ def every_half_hour(_node, second):
 
 @pytest.fixture
 def check(tmp_path):
-    """Load the documented rules, and check that each query has its value at a second after the fault."""
+    """Load the documented rules, and check that each query has its value at a second after the fault.
 
-    def run(fault, *expected):
-        def values(node):
-            samples = (fault(node, second - BEGIN) for second in range(0, END + 1, INTERVAL))
-            return " ".join("stale" if each is None else str(each) for each in samples)
+    The fault begins ``begin`` seconds after the rules were loaded.
+    """
 
-        counter = 'raft_cluster_writes_blocked_seconds_total{{cluster="prod", instance="{}"}}'
+    def run(fault, *expected, begin=BEGIN):
+        def series(node):
+            samples = [fault(node, second - begin) for second in range(0, END + 1, INTERVAL)]
+            labels = f'{{cluster="prod", job="raft", instance="{node}"}}'
+            for metric, text in {COUNTER: "{}", "raft_up": "1", "raft_node_isolated": "0"}.items():
+                values = " ".join("stale" if each is None else text.format(each) for each in samples)
+                yield {"series": metric + labels, "values": values}
+
         test = {
             "interval": f"{INTERVAL}s",
-            "input_series": [{"series": counter.format(node), "values": values(node)} for node in NODES],
+            "input_series": [each for node in NODES for each in series(node)],
             "promql_expr_test": [
-                {"expr": f"sum({query})", "eval_time": f"{BEGIN + at}s", "exp_samples": [{"value": value}]}
+                {"expr": f"sum({query})", "eval_time": f"{begin + at}s", "exp_samples": [{"value": value}]}
                 for query, at, value in expected
             ],
         }
@@ -106,6 +114,64 @@ def test_the_alert_fires_if_writes_are_blocked_or_unknown_for_too_long(check, fa
     check(fault, *((FIRING, at, value) for at, value in firing.items()))
 
 
+NEVER_FIRED = "absent(last_over_time(ALERTS[1h]))"
+
+
+@pytest.mark.parametrize("first_scrape", [0, 15, 90])
+def test_loading_the_rules_opens_no_ticket_and_spends_no_budget(check, first_scrape):
+    def healthy(_node, second):
+        return None if second < first_scrape else 0
+
+    check(healthy, (NEVER_FIRED, 900, 1), (BUDGET, 900, 1), begin=0)
+
+
+def test_the_limits_of_the_alert_also_hold_just_after_the_rules_were_loaded(check):
+    check(outage(30), (NEVER_FIRED, 900, 1), begin=180)
+    check(outage(120), (FIRING, 45, 0), (FIRING, 75, 1), begin=180)
+    check(lambda *_: None, (FIRING, 120, 0), (FIRING, 180, 1), begin=0)
+
+
+def test_the_alert_has_a_summary_and_a_description():
+    (alert,) = (each for each in yaml.safe_load(RULES)["groups"][0]["rules"] if "alert" in each)
+    assert alert["annotations"].keys() == {"summary", "description"}
+
+
+def availabilities():
+    """Return each query for the availability in the last hour."""
+
+    def panel(dashboard, title):
+        return next(each.expr for each in queries(load(dashboard), range="1h") if each.panel == title)
+
+    (documented,) = (query for meaning, query in QUERIES.items() if meaning.startswith("The availability"))
+    return (
+        panel("raft-cluster", "Availability"),
+        panel("raft-fleet", "Availability of each cluster"),
+        documented.replace("30d", "1h"),
+        AVAILABILITY.replace("30d", "1h"),
+    )
+
+
+def outage_and_then_blind(node, second):
+    """The example of the page: three minutes are blocked, and ten are unknown."""
+    return None if 600 <= second < 1185 else outage(180)(node, second)
+
+
+@pytest.mark.parametrize(
+    ("fault", "availability"),
+    [(outage(30), 119 / 120), (survivor, 50 / 60), (cut_off, 1), (outage_and_then_blind, 47 / 50)],
+    ids=["a failover", "two hosts are off", "one sidecar is cut off", "unknown time"],
+)
+def test_the_dashboards_the_metrics_page_and_the_objective_give_the_same_availability(
+    check, fault, availability
+):
+    # 0.001 of an hour is less than a quarter of a scrape interval.
+    check(
+        fault,
+        *((f"abs(({query}) - {availability}) < bool 0.001", 3002, 1) for query in availabilities()),
+        begin=900,
+    )
+
+
 @pytest.mark.parametrize(
     ("fault", "bad", "unknown"), [(outage(0), 0, 0), (survivor, 10, 0), (blind_for_an_hour, 60, 60)]
 )
@@ -113,7 +179,8 @@ def test_the_figures_count_the_bad_and_the_unknown_minutes(check, fault, bad, un
     minutes, at = END // 60, END - BEGIN
     check(
         fault,
-        (f"abs((1 - ({AVAILABILITY})) * {minutes} - {bad}) < bool 1", at, 1),
+        (f"abs((1 - ({BUDGET})) * 43.2 - {bad}) < bool 1", at, 1),
+        (f"abs((1 - ({AVAILABILITY})) * {minutes - unknown} - {bad - unknown}) < bool 1", at, 1),
         (f"abs(({UNKNOWN}) * {minutes} - {unknown}) < bool 1", at, 1),
     )
 
