@@ -16,7 +16,7 @@ from raft_exporter.cli.diagnosis.crashes import CRASH, CRASH_WORDS, is_stack
 from raft_exporter.cli.diagnosis.journal_forms import as_json_lines, has_long_entries
 from raft_exporter.cli.diagnosis.log_formats import Line, unwrapped
 from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ProblemTimes, ServerLog, excerpt_of
-from raft_exporter.cli.diagnosis.log_senders import Monitored
+from raft_exporter.cli.diagnosis.log_senders import END_OF_NAME, Monitored
 from raft_exporter.cli.diagnosis.milestones import MILESTONE_WORDS
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
 from raft_exporter.cli.diagnosis.service import HostService
@@ -83,13 +83,19 @@ def _without_other_programs(pieces: Iterable[bytes], servers: Sequence[Monitored
 
     Otherwise, the stacks of another program's crash would push the server's lines out of the kept text.
     """
-    name = re.compile("|".join(each.name for each in servers).encode())
-    has_names = False
+    names = "|".join(re.escape(name) for server in servers for name in server.names)
+    name = re.compile(f"(?:{names}){END_OF_NAME}".encode())
+    sender = b""
     for piece in pieces:
-        if not has_names:
-            found = (_line_at(piece, each.start()) for each in islice(name.finditer(piece), _SAMPLE))
-            has_names = any(server.wrote(line) for line in found for server in servers)
-        yield b"".join(filter(name.search, piece.splitlines(keepends=True))) if has_names else piece
+        # Searching is slow, so skip it in a log without senders, and if all lines are from the server.
+        if not sender and any(_line_at(piece, position).program for position in (0, len(piece) // 2)):
+            lines = (_line_at(piece, each.start()) for each in islice(name.finditer(piece), _SAMPLE))
+            own = (line for line in lines if any(server.wrote(line) for server in servers))
+            sender = next((f"{line.program}[".encode() for line in own), b"")
+        if sender and piece.count(sender) < piece.count(b"\n"):
+            yield b"".join(filter(name.search, piece.splitlines(keepends=True)))
+        else:
+            yield piece
 
 
 class _Reader:

@@ -13,6 +13,8 @@ from raft_exporter.config.profiles import server_commands
 
 _OF_HOST: Final = {"systemd", "init.scope", "kernel"}
 """The names under which systemd and the kernel write."""
+END_OF_NAME: Final = r"(?![\w/-]|\.\S)"
+"""Follows a server's name in a regular expression, so that it matches no host vault-1, and no Go package."""
 
 
 class RelevantLines(NamedTuple):
@@ -43,12 +45,8 @@ class Monitored:
         self._programs = self._programs or set(known)
         units = {f"{unit['Id'].removesuffix('.service')}.service" for unit in service.units}
         self._units = units or {f"{program}.service" for program in self._programs}
-        names = "|".join(map(re.escape, sorted(self._programs | self._units)))
-        self.name = rf"(?:{names})(?![\w/-]|\.\S)"
-        """A regular expression that matches in each line from the server, or about it.
-
-        It does not match a host such as vault-1, or a Go package, which other programs' lines contain too.
-        """
+        self.names = sorted(self._programs | self._units)
+        """Each line from the server, or about it, has one of these names."""
 
     def wrote(self, line: Line) -> bool:
         """Return whether the server's unit or program is known, and is the sender of a line."""
@@ -64,7 +62,7 @@ class Monitored:
         The unit is the best proof, because a Vault agent has the same program name as the server. Many logs
         have only the program. If no line has either name, all lines that the server may have written count.
         """
-        about = re.compile(rf"(?<![\w.-]){self.name}")
+        about = re.compile(rf"(?<![\w.-])(?:{'|'.join(map(re.escape, self.names))}){END_OF_NAME}")
         of_host = [line for line in lines if _is_of_host(line) and about.search(line.text)]
         possible = [line for line in lines if self.may_have_written(line)]
         own = (
