@@ -507,6 +507,17 @@ def test_a_recovery_long_before_the_problem_has_no_priority(doctor, tmp_path):
     assert [text in output for text in ("recovered with", "[ERROR]", "Voter wrong")] == [True, True, False]
 
 
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize(("restarted_ago", "shown"), [(1800, "first"), (40, "stopped")])
+def test_an_earlier_restart_does_not_displace_the_first_error(doctor, tmp_path, restarted_ago, shown):
+    script = (restarted_ago, 7, "[INFO] stopped " * 12), (5, 8, "[ERROR] first " * 12)
+    script += tuple((0, 8, word) for word in WORDS)
+    lines = (f"{time.time() - ago:.6f} n1 vault[{pid}]: {text}" for ago, pid, text in script)
+    (file := tmp_path / "syslog").write_text("\n".join(lines))
+    output = "".join(doctor(words=["--log-file", file], checks=failing(12), health=outage(0.0)))
+    assert [word for word in ("first", "stopped") if f"] {word}" in output] == [shown]
+
+
 @examples(
     "senders, text",
     {

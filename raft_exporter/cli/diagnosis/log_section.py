@@ -138,7 +138,8 @@ def _entries(log: ServerLog, times: ProblemTimes) -> Iterator[_Entry]:
         yield _Entry(f"When the problem began, at about {short_time(times.began)}:", line.text, rank)
     for line in excerpt.of_host:
         yield _Entry("From systemd and the kernel:", line.text, _BEGINNING)
-    yield from _ranked("Before the last start:", excerpt.before_restart)
+    is_related = any(line.at >= times.began - _BEFORE_PROBLEM for line in excerpt.before_restart)
+    yield from _ranked("Before the last start:", excerpt.before_restart, has_ended=is_related)
     yield from _ranked(_LAST, excerpt.last, has_ended=not log.is_running)
     for line, count in excerpt.frequent:
         # Rank these lines one level lower than usual: an error as a warning, and a warning as an ordinary
@@ -152,8 +153,8 @@ def _entries(log: ServerLog, times: ProblemTimes) -> Iterator[_Entry]:
 def _ranked(title: str, lines: Sequence[Line], *, has_ended: bool = True) -> Iterator[_Entry]:
     """Yield the last lines of a process.
 
-    If the process has ended, its last line often has the reason. If it still runs, that line is usually a
-    consequence, and ranks below the lines from the start of the problem.
+    ``has_ended`` is whether the process has ended during the problem. Its last line then often has the
+    reason. Otherwise, that line ranks below the lines from the start of the problem.
     """
     for line in lines:
         rank = _FINAL if line in lines[-_FINAL_LINES:] else _RANK_OF_LEVEL[level(line)]
