@@ -565,3 +565,18 @@ def test_the_data_disk_is_full_without_space_or_without_inodes(
     monkeypatch.setenv("PATH", str(tmp_path))
     changes = host.HostChanges(service.HostService(""), 0.0).read("", "/srv/vault", with_journal=False)
     assert ("the data disk is full" in {each.text for each in changes}) is is_full
+
+
+@pytest.mark.parametrize(
+    ("later", "has_leader", "is_named"),
+    [
+        ((), False, True),
+        (("[INFO]  storage.raft: entering candidate state",), False, False),
+        ((), True, False),
+    ],
+    ids=["no leader", "corrected since", "has found a leader"],
+)
+def test_the_log_shows_a_server_that_its_own_configuration_lacks(doctor, later, has_leader, is_named):
+    refusal = "[WARN]  storage.raft: not part of stable configuration, aborting election"
+    lines = doctor(*RECOVERY, refusal, *later, health=replace(outage(120.0), has_leader=has_leader))
+    assert any("is not in its own Raft configuration" in line for line in lines) is is_named

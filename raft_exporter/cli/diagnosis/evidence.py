@@ -29,6 +29,11 @@ _CHANGES_IF_WELL: Final = 2, 1
 """How many changes of the host, and of the cluster, one screen shows if there is no problem."""
 _FEWEST_CHANGES: Final = 3
 """How many changes stay on the screen, even if the log needs their rows."""
+_UNLISTED: Final = (
+    "The log shows that this server is not in its own Raft configuration, so it does not count as a voter. "
+    "Check its node id, and any peers.json that it started with."
+)
+"""A Vault without a leader does not report its Raft configuration, so its sidecar can't know this."""
 
 
 class Diagnosis:
@@ -92,7 +97,12 @@ class Diagnosis:
     def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
         """Return the first part of the output: the problems, and what is unusual about this host."""
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
-        state = (Paragraph(text, "bold") for text in (*self._disk_faults, *self._disk_use, *self._pressure))
+        is_unlisted = self.log and self.log.excerpt.is_unlisted and self._is_unwell
+        unlisted = [_UNLISTED] if is_unlisted and not self._context.health.has_leader else []
+        state = (
+            Paragraph(text, "bold")
+            for text in (*unlisted, *self._disk_faults, *self._disk_use, *self._pressure)
+        )
         return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
     def changes(self, fits: Fits | None) -> list[RenderableType]:

@@ -50,6 +50,9 @@ _END_OF_PROCESS: Final = re.compile(
     r"Killed process|segfault|blocked for more|process exited|Failed|timed out|OOM kill|too quickly"
 )
 """Matches the lines in which systemd and the kernel report that a process has failed."""
+_UNLISTED: Final = "not part of stable configuration"
+_ELECTION: Final = re.compile(rf"{_UNLISTED}|entering \w+ state")
+"""Matches the lines in which hashicorp/raft changes its role, or refuses to start an election."""
 
 
 class ProblemTimes(NamedTuple):
@@ -110,6 +113,8 @@ class Excerpt(NamedTuple):
     """The last lines in which systemd and the kernel report a recent failure of the server."""
     changes: Sequence[Change] = ()
     """The restores and recoveries that the log reports."""
+    is_unlisted: bool = False
+    """Whether the server has found that its own Raft configuration lacks it, and has kept its role since."""
 
     @property
     def has_lines(self) -> bool:
@@ -172,6 +177,8 @@ def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line]
         recovered_members=recovered_members(lines, since),
         of_host=_different(failures, _OF_HOST),
         changes=[*log_changes(lines)],
+        is_unlisted=_UNLISTED
+        in next((each.text for each in reversed(lines) if _ELECTION.search(each.text)), ""),
     )
 
 
