@@ -96,8 +96,7 @@ def _set_up(hosts: list[Machine], keep: Keep) -> str:
     keep("setup", output)
     for machine in others:
         shutil.copy(first.root / walkthrough.JOIN_FILE, machine.root / walkthrough.JOIN_FILE)
-    joined = [typed(machine, "raft-exporter setup --join raft-exporter.join") for machine in others]
-    keep("setup-join", joined[0])
+        typed(machine, "raft-exporter setup --join raft-exporter.join")
     for machine in hosts:
         (machine.root / walkthrough.JOIN_FILE).unlink()
     return str(walkthrough.scrape_job(output))

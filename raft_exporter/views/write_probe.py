@@ -22,7 +22,7 @@ _SHARED_KEY: Final = Check(
     NOT_USED,
     "the policy allows only one key for all sidecars, so very slow writes can go unnoticed: with an "
     "administrator's token, run raft-exporter setup --write-probe, or see "
-    "docs/operations.md#give-each-sidecar-its-own-key",
+    "docs/installation.md#give-each-sidecar-its-own-key",
 )
 
 

@@ -1,13 +1,12 @@
-"""The recipes in Operations, which the tests run as they stand there."""
+"""The recipes in Operations and Installation, which the tests run as they stand there."""
 
 import re
 import textwrap
 
 from tests.systems.manual import ROOT, blocks
 
-PAGE = (ROOT / "docs/operations.md").read_text()
 
-
-def recipe(heading):
-    section = re.split(r"(?m)^##", re.split(rf"(?m)^#+ {heading}\n", PAGE)[1])[0]
+def recipe(heading, page="operations"):
+    text = (ROOT / "docs" / f"{page}.md").read_text()
+    section = re.split(r"(?m)^##", re.split(rf"(?m)^#+ {heading}\n", text)[1])[0]
     return [textwrap.dedent(each) for each in blocks("sh", section)]

@@ -176,7 +176,7 @@ def test_the_shared_key_works_after_an_upgrade_and_after_a_rollback(system, tmp_
         assert "own probe key" in probe_lines(host)
         assert "cant_tell" not in host.run("journalctl --unit raft-exporter")
 
-        (own_keys,) = recipe("Give each sidecar its own key")
+        (own_keys,) = recipe("Give each sidecar its own key", "installation")
         assert "cubbyhole/raft-exporter/+" in host.run(own_keys, "y\n")
         assert "own probe key" not in probe_lines(host)
         assert "Nothing to change." in host.run(own_keys)
