@@ -110,6 +110,7 @@ def ticket(sidecars, node="n2"):
     return sidecars[node].health.exported.series[TICKET].problem
 
 
+@pytest.mark.slow
 def test_slow_writes_open_one_ticket_with_the_present_and_the_usual_latency():
     sidecars = with_writes_of(3, ProbingSidecars().run(20)).run(85)
     assert alerts(sidecars) == set()
@@ -152,12 +153,23 @@ def sooner(monkeypatch):
     monkeypatch.setattr(slow_writes, "SLOW_FOR", 10.0)
 
 
+@pytest.mark.slow
 def test_the_page_takes_over_and_no_ticket_follows_the_repair():
     sidecars = with_writes_of(1.5).run(80).all_probes(WriteResult.FAILED).run(50)
     assert alerts(sidecars) == {PAGE}
     assert alerts(sidecars.all_probes(WriteResult.WORKED).run(40)) == {PAGE}
 
 
+@pytest.mark.slow
+def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket():
+    sidecars = with_writes_of(10)
+    sidecars.evidence["n1"] = [Timed(Timer.COMMIT, 1, 8.0)]
+    assert alerts(sidecars.run(180)) == {PAGE}
+    sidecars.evidence["n1"] = []
+    assert alerts(with_writes_of(0, sidecars).run(20)) == {PAGE}
+
+
+@pytest.mark.slow
 def test_a_ticket_that_is_not_sent_yet_gives_way_to_the_page():
     sidecars = with_writes_of(1.5).run(97)
     assert alerts(sidecars) == {TICKET}

@@ -6,6 +6,7 @@ Two measurements can raise the check: the latency of the write probes, and the l
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from math import inf
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role, StepTimes
@@ -84,7 +85,10 @@ def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
         )
     # The commit times are up to a minute old, so check that this node still leads.
     elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
-        yield _explained(inputs, trends.commit_time, trends.slow_commits)
+        finding = _explained(inputs, trends.commit_time, trends.slow_commits)
+        # The slow commits of an outage that has paged open no ticket, neither beside the page nor after it.
+        is_covered = inputs.now - trends.outage_paged_at < _COMMITS_SLOW_FOR
+        yield finding._replace(extra_wait=inf if is_covered else 0.0)
 
 
 def _probed_latency(inputs: CheckInput) -> str:

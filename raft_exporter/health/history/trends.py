@@ -87,6 +87,8 @@ class Trends:
         self.store_errors = 0
         """How often the database has failed in the last ten minutes."""
         self.state_machine = ApplyProgress()
+        self.outage_paged_at = NEVER
+        """When a page about an outage last fired."""
         self.slow_writes = SlowWrites()
         self.steps = StepHistory()
         self.slow_commits = ""
@@ -161,7 +163,8 @@ class Trends:
             quick_at=writes.quick_at if unserved_since is None else inf,
         )
         self._update_members(state, leader, writes.probes, now)
-        self.slow_writes.update(writes.latest, paged_at=outage_paged_at)
+        self.outage_paged_at = max(self.outage_paged_at, outage_paged_at)
+        self.slow_writes.update(writes.latest, paged_at=self.outage_paged_at)
         if self.steps.is_due(now):
             self._update_steps(state, leader.id, now)
 
