@@ -11,6 +11,7 @@ from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.folds import RELATED
 from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.repetitions import without_repetitions
 from raft_exporter.views.times import duration
 
 MUTED: Final = "muted by an override"
@@ -31,10 +32,20 @@ class ProblemText(Struct, frozen=True):
     stage: str
     text: str
     step: str = ""
-    related: str = ""
-    """A sentence with the other problems of the same incident, or an empty text."""
+    parts: tuple[str, ...] = ()
+    """The summaries of the other problems of the same incident."""
     waits: bool = False
     """Whether the problem does not notify yet, because its members may only be restarting."""
+
+    @property
+    def related(self) -> str:
+        """A sentence with all ``parts``, or an empty text."""
+        return _also(self.parts)
+
+    @property
+    def news(self) -> str:
+        """Like ``related``, but without the parts that only repeat ``text``."""
+        return _also(without_repetitions(self.parts, self.text))
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
@@ -52,12 +63,10 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     for check in _listed(health.checks, health):
         stage = MUTED if check.muted else check.severity
         times = f"for {duration(check.since_seconds)}{_wait(check)}"
-        yield ProblemText(
-            stage, _text(check, times), check.action, _related(check, health), bool(_wait(check))
-        )
+        yield ProblemText(stage, _text(check, times), check.action, _parts(check, health), bool(_wait(check)))
     for check in _listed(health.confirming, health):
         times = f"for {duration(check.since_seconds)}, alert in {duration(_alert_in(check))}"
-        yield ProblemText("confirming", _text(check, times), related=_related(check, health))
+        yield ProblemText("confirming", _text(check, times), parts=_parts(check, health))
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
         yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
@@ -92,7 +101,11 @@ def _text(check: CheckView, times: str) -> str:
     return f"{words.strip()} ({check.check}, {times})"
 
 
-def _related(check: CheckView, health: HealthView) -> str:
+def _parts(check: CheckView, health: HealthView) -> tuple[str, ...]:
     parts = (each for each in (*health.checks, *health.confirming) if each.incident == check.incident)
-    summaries = " ".join(each.summary for each in parts if each.fold == RELATED)
-    return summaries and f"Also: {summaries}"
+    return tuple(each.summary for each in parts if each.fold == RELATED)
+
+
+def _also(summaries: Iterable[str]) -> str:
+    text = " ".join(summaries)
+    return text and f"Also: {text}"

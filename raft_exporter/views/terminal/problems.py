@@ -14,7 +14,7 @@ from raft_exporter.health.alerts.pod_command import BEFORE_COMMAND
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
-from raft_exporter.views.problems import MEASURED, MUTED, SUSPECTED, problem_texts
+from raft_exporter.views.problems import MEASURED, MUTED, SUSPECTED, ProblemText, problem_texts
 from raft_exporter.views.terminal.plain_text import plain
 
 _STYLES: Final = {
@@ -61,6 +61,18 @@ class ShellCommand:
         yield Text(_INDENT + f" \\\n{_INDENT}".join(lines))
 
 
+class RelatedProblems:
+    """The paragraph "Also:", with the other problems of an incident."""
+
+    def __init__(self, problem: ProblemText) -> None:
+        self._problem = problem
+
+    def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
+        """Render the paragraph. A terminal gets no repetitions. A pipe gets each problem, for scripts."""
+        if text := self._problem.news if options.is_terminal else self._problem.related:
+            yield Paragraph(text, "dim", indented=True)
+
+
 class EffectLine:
     """The line that sums up the cluster, such as "✓ Healthy", in the colour of that effect.
 
@@ -84,7 +96,9 @@ class EffectLine:
             )
 
 
-def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | ShellCommand]:
+def problems(
+    health: HealthView, *, verdict: str = ""
+) -> Iterator[Paragraph | ShellCommand | RelatedProblems]:
     """Yield a paragraph for each incident, followed by the advice on what to do. Only an outage is red.
 
     Each paragraph begins with a label (its stage), such as "warning:". If the caller has already printed such
@@ -101,5 +115,5 @@ def problems(health: HealthView, *, verdict: str = "") -> Iterator[Paragraph | S
             yield Paragraph(f"{step} Run:" if command else step, indented=True)
         if command:
             yield ShellCommand(command)
-        if each.related:
-            yield Paragraph(each.related, "dim", indented=True)
+        if each.parts:
+            yield RelatedProblems(each)
