@@ -56,7 +56,7 @@ def doctor(
 
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
-    checks, but the journal only during a problem, and for an hour after it.
+    checks. The journal is shown during a problem, for an hour after it, and with --all in a terminal.
     """
     log_file = None if no_log else log_file
     is_brief = sys.stdout.isatty() and not show_all
@@ -89,7 +89,7 @@ def doctor(
     after += [*([] if is_brief else _other_checks(checks)), [*other_systems(sidecars, client, "doctor")]]
     changes = diagnosis.changes(room_beside(first, *after, has_problem=has_problem) if is_brief else None)
     of_log: Section = []
-    if log_file or (server and not no_log and (has_problem or sys.stdout.isatty())):
+    if log_file or (server and not no_log and (has_problem or (show_all and sys.stdout.isatty()))):
         fits = room_beside(first, changes, *after, has_problem=has_problem) if is_brief else None
         of_log = diagnosis.log_excerpt(fits) if log_file or not elsewhere else elsewhere
     show_sections(first, changes, of_log, *after)

@@ -225,8 +225,9 @@ def changes_in(lines):
     return [found[1] for line in lines if (found := re.fullmatch(r"  [-\d]+ [:\d]+  (.*)", line))]
 
 
-def test_a_routine_restart_suggests_no_fault_and_a_pipe_gets_no_log(doctor):
-    lines = doctor("secret", of_unit=[STOPPING, EXIT, STARTED], works=True)
+@pytest.mark.parametrize("words", [[], ["--all"]])
+def test_a_routine_restart_suggests_no_fault_and_a_pipe_gets_no_log(doctor, words):
+    lines = doctor("secret", of_unit=[STOPPING, EXIT, STARTED], works=True, words=words)
     assert lines[0] == "The sidecar works. No check fails."
     assert changes_in(lines) == ["the server started", "the server was stopped"]
     assert "secret" not in "".join(lines)
@@ -241,8 +242,11 @@ def terminal(monkeypatch):
 
 
 @pytest.mark.usefixtures("terminal")
-def test_a_terminal_always_gets_the_log(doctor):
-    lines = doctor("noise", works=True)
+@pytest.mark.parametrize("option", ["--all", "--log-file"])
+def test_a_healthy_terminal_gets_the_log_only_on_request(doctor, tmp_path, option):
+    assert not re.search("noise|server log", "".join(doctor("noise", works=True)))
+    (file := tmp_path / "server.log").write_text("noise\n")
+    lines = doctor("noise", works=True, words=[option, str(file)] if option == "--log-file" else [option])
     assert (log_in(lines), "Even a healthy server logs some errors." in lines) == (["noise"], True)
 
 
