@@ -8,18 +8,20 @@ blocked, or in which no sidecar saw a working leader.
 from __future__ import annotations
 
 import re
-from bisect import bisect_left
-from collections import deque
+from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from operator import attrgetter, itemgetter
 from typing import Final
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.history.write_periods import (
     MAX_GAP,
     SAMPLE_INTERVAL,
@@ -38,18 +40,15 @@ from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
 from raft_exporter.views.outages import ReportedOutage, outages
 from raft_exporter.views.partitions import without_majority
-from raft_exporter.views.periods import Period, active, merged, pause_at
+from raft_exporter.views.periods import Period, active, merged, overlapping, pause_at
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.timeline import SAME, Moment, changes, timeline
 from raft_exporter.views.times import duration, local_time
 
 _CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
 
-_SEVERITIES: Final[dict[str, str]] = {check.name: check.severity for check in CHECKS} | {
-    TEST_ALERT.name: "test"
-}
-_SERIOUS: Final = {check.name for check in CHECKS if check.meaning.lowers_tolerance} | {
-    name for name, severity in _SEVERITIES.items() if severity == Severity.CRITICAL
+_SERIOUS: Final = {
+    check.name for check in CHECKS if check.meaning.lowers_tolerance or check.severity is Severity.CRITICAL
 }
 _NO_MAJORITY: Final = {
     NODE_ISOLATED.name,
@@ -58,8 +57,11 @@ _NO_MAJORITY: Final = {
 
 _LONGEST: Final = 3
 """How many of the longest outages the section "Impact" describes. It sums up the others in one line."""
+_ABSENCES: Final = {PEER_OFFLINE.name, QUORUM_AT_RISK.name}
+"""The checks that only follow from a member's absence, as during each reboot."""
 _NOT_DUE: Final = (
-    "The sidecars recorded no alert for these, or it ended early, or another alert inhibited it."
+    'For a row that begins with "problem", the sidecars recorded no alert, or it ended early, or another '
+    "alert inhibited it."
 )
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
@@ -99,16 +101,18 @@ def report(
     problems = merged(recent)
     alerts = due_alerts(problems, pauses, until)
     notified = {id(period) for alert in alerts for period in alert.problems}
-    silent = [_problem(period, until) for period in problems if id(period) not in notified]
+    silent = _unexplained([period for period in problems if id(period) not in notified], moments)
+    conclusions = [
+        *_of_writes(found if writes else _after(start, found), until),
+        *_of_alerts(alerts, pauses, until),
+        *_of_problems(silent, until),
+    ]
     if all_events:
-        history = _table(("time", "event", "reported by"), map(_moment, moments))
+        entries = [*map(_moment, moments), *((at, text, "") for at, text in conclusions)]
+        cells = (_row(local_time(at), *texts) for at, *texts in sorted(entries, key=itemgetter(0)))
+        history = _table(("time", "event", "reported by"), cells)
     else:
-        rows = (
-            *changes(moments),
-            *_of_writes(found, start, until),
-            *(_of_alerts(alerts, pauses, until) if alerts else _of_problems(problems, until)),
-            *_restarts(events, pauses),
-        )
+        rows = (*changes(moments), *conclusions, *_restarts(events, pauses))
         history = _table(("time", "event"), _short_timeline(rows))
     paragraphs = (
         "# Incident report",
@@ -116,20 +120,10 @@ def report(
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
         _impact(outages(found, alerts), recent, until, has_history=bool(writes)),
-        "## Alerts",
-        _table(
-            ("due at", "as", "alert", "problem lasted", "problem"), (_alert(each, until) for each in alerts)
-        ),
-        "## Incidents",
-        _table(("since", "for", "cause"), _incidents(recent, until)),
         *_what_to_do(checks),
-        "## Interruptions",
-        _table(("since", "for", "writes"), _interruptions(found, until)),
-        "## Problems",
-        *([_NOT_DUE] if silent else []),
-        _table(("since", "for", "severity", "problem", "check"), silent),
         "## Timeline",
         history,
+        *([_NOT_DUE] if silent else []),
     )
     return "\n\n".join(paragraphs) + "\n"
 
@@ -199,7 +193,7 @@ def _impact(
         ] or ["  - No alert about it was due to page."]
     if rest := found[_LONGEST:]:
         seconds = sum(each.seconds for each in rest)
-        lines.append(f"- The other interruptions took up to {duration(seconds)}. They are listed below.")
+        lines.append(f"- The other interruptions took up to {duration(seconds)}. The timeline lists them.")
     if has_history:
         when = "At all other times" if lines else "At all times"
         lines.append(
@@ -210,32 +204,6 @@ def _impact(
 
 def _overlaps(period: Period, start: float, end: float) -> bool:
     return period.began <= end and start <= period.span[1]
-
-
-def _alert(alert: DueAlert, until: float) -> str:
-    first = alert.problems[0]
-    kind = "test" if alert.check is TEST_ALERT else "page" if alert.pages else "ticket"
-    lasted = _lasted(first.began, alert.end, until)
-    return _row(local_time(alert.at), kind, alert.check.alert, lasted, _summary(first, until))
-
-
-def _interruptions(found: Impact, until: float) -> list[str]:
-    spans = [(span, state) for state, spans in found._asdict().items() for span in spans]
-    return [
-        _row(local_time(start), _lasted(start, end, until), state) for (start, end), state in sorted(spans)
-    ]
-
-
-def _incidents(periods: Sequence[Period], until: float) -> Iterator[str]:
-    """Yield one table row for each group of serious problems that overlap in time."""
-    serious = deque(
-        sorted((period for period in periods if period.raised.check in _SERIOUS), key=attrgetter("began"))
-    )
-    for start, end in union((period.began, period.span[1]) for period in serious):
-        together = []
-        while serious and serious[0].began <= end:
-            together.append(serious.popleft())
-        yield _row(local_time(start), _lasted(start, end, until), _cause(together))
 
 
 def _cause(problems: Sequence[Period]) -> str:
@@ -256,10 +224,10 @@ def _cause(problems: Sequence[Period]) -> str:
     return " Later: ".join(event.summary or event.text for event in shown)
 
 
-def _moment(moment: Moment) -> str:
+def _moment(moment: Moment) -> tuple[float, str, str]:
     first = moment.event.at
     reporters = (f"{reporter} +{at - first:.1f} s" for reporter, at in moment.reported.items())
-    return _row(local_time(first), moment.event.text, ", ".join(reporters))
+    return first, moment.event.text, ", ".join(reporters)
 
 
 def _lasted(start: float, end: float, until: float) -> str:
@@ -285,10 +253,20 @@ def _what_to_do(checks: tuple[CheckView, ...]) -> Iterator[str]:
         yield "\n".join(f"- {escaped(line)}" for line in lines)
 
 
-def _problem(period: Period, until: float) -> str:
-    check, lasted = period.raised.check or "", _lasted(period.began, period.span[1], until)
-    severity = _SEVERITIES.get(check, Severity.WARNING)
-    return _row(local_time(period.began), lasted, severity, _summary(period, until), check)
+def _unexplained(problems: Sequence[Period], moments: Sequence[Moment]) -> list[Period]:
+    """Return the problems without an alert that the timeline does not already show as a member's absence.
+
+    For example, a reboot of n3 has the rows "n3 is offline" and "n3 is online again". The problems "n3 is
+    down" and "One more failure stops writes" would list that reboot twice more.
+    """
+    failures = [each.event for each in moments if each.event.after is State.OFFLINE]
+
+    def is_shown(period: Period) -> bool:
+        first = bisect_left(failures, period.began - SAME, key=attrgetter("at"))
+        during = failures[first : bisect_right(failures, period.span[0], key=attrgetter("at"))]
+        return any(period.raised.peer in {None, "", each.peer} for each in during)
+
+    return [each for each in problems if each.raised.check not in _ABSENCES or not is_shown(each)]
 
 
 def _summary(period: Period, until: float) -> str:
@@ -310,24 +288,27 @@ def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
         last_day = day
 
 
-def _of_writes(found: Impact, since: float, until: float) -> Iterator[tuple[float, str]]:
-    """Yield the timeline's entries about the writes: when they were blocked, and when they worked again.
+def _after(start: float, found: Impact) -> Impact:
+    """Return ``found`` without the unknown time at ``start``. Without a write history, that is no event."""
+    return found._replace(unknown=[span for span in found.unknown if span[0] > start])
 
-    A time without evidence does not end an outage. Such a time gets an entry of its own only if it is longer
-    than an ordinary election.
+
+def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
+    """Yield the timeline's entries about the writes: each blocked or unknown time, and the end of an outage.
+
+    A time without evidence does not end an outage. It gets no entry if it is only the gap between two
+    samples. Its end gets one only if it is longer than an ordinary election.
     """
-    starts = deque(sorted(start for start, _ in found.blocked))
+    for start, end in found.blocked:
+        yield start, f"writes are blocked for {_lasted(start, end, until)}"
+    for start, end in found.unknown:
+        if end - start > MAX_GAP:
+            lasted = _lasted(start, end, until)
+            yield start, f"writes may be blocked for {lasted}: no sidecar sees a working leader"
     for start, end in union([*found.blocked, *found.unknown]):
-        is_blocked = bool(starts) and starts[0] <= end
-        is_unseen = start > since and (starts[0] - start > MAX_GAP if is_blocked else end - start > SAME)
-        if is_unseen:
-            yield start, "writes may be blocked: no sidecar sees a working leader"
-        if is_blocked:
-            yield starts[0], "writes are blocked"
-        if (is_blocked or is_unseen) and end < until - MAX_GAP:
+        is_blocked = bool(overlapping(found.blocked, start, end))
+        if (is_blocked or end - start > SAME) and end < until - MAX_GAP:
             yield end, "writes work again" if is_blocked else "a sidecar sees a working leader again"
-        while starts and starts[0] <= end:
-            starts.popleft()
 
 
 def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:
@@ -352,7 +333,9 @@ def _of_alerts(
         began, end = first.began, alert.end
         if alert.check.is_about_writes and (pause := pause_at(pauses, alert.at)):
             began, end = min(began, pause[0]), max(end, pause[1])
-        yield alert.at, f"alert after {duration(alert.at - began)}: {_summary(first, until)}"
+        kind = "test" if alert.check is TEST_ALERT else "page" if alert.pages else "ticket"
+        due = f"{kind} due after {duration(alert.at - began)}"
+        yield alert.at, f"{due}: {_summary(first, until)} ({alert.check.alert})"
         # A node's isolation gets no "solved" entry here, because its end has an entry of its own in the
         # timeline.
         if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:
@@ -360,15 +343,13 @@ def _of_alerts(
 
 
 def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
-    """Yield the timeline's entries for the start of each problem, and for its end if it was solved.
+    """Yield the timeline's entry for each problem without an alert.
 
-    The timeline usually lists alerts. It uses these entries instead if no alert is known. For example, the
-    events in a bundle of version 0.5.0 do not say when a problem alerted.
+    In a bundle of version 0.5.0, these are all problems, because its events do not say when one alerted.
     """
     for period in problems:
-        yield period.began, f"problem: {_summary(period, until)}"
-        if period.is_solved and period.raised.check != NODE_ISOLATED.name:
-            yield period.span[1], f"solved after {duration(period.span[1] - period.began)}: {_past(period)}"
+        lasted = _lasted(period.began, period.span[1], until)
+        yield period.began, f"problem for {lasted}: {_summary(period, until)} ({period.raised.check})"
 
 
 def _table(titles: Sequence[str], rows: Iterable[str]) -> str:

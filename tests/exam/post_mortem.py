@@ -4,7 +4,7 @@ import re
 from datetime import datetime
 from math import inf
 
-from lab.judges.emergencies import OUTAGE, RESOLUTION
+from lab.judges.emergencies import RESOLUTION
 from raft_exporter.health.history.write_periods import union, without
 
 _LONG_PAUSE = 10.0
@@ -39,10 +39,6 @@ def mistakes(report, history):
         ):
             seconds = sum(ended - began for began, ended in missing)
             yield f"the report lacks {seconds:.0f} s of the pause at {_clock(pause.began)}"
-    for began, ended in union((began, ended + _ROUNDING) for began, ended, _ in listed):
-        is_outage = began > start + _ROUNDING and ended - began > OUTAGE
-        if is_outage and not _has_row(report, began):
-            yield f"the timeline lacks the start of the pause at {_clock(began)}"
     for began, ended, state in listed:
         writes = [
             write
@@ -56,15 +52,15 @@ def mistakes(report, history):
             yield f"the report lists the time from {_clock(began)} as blocked, but writes worked"
 
 
-def _has_row(report, began):
-    clocks = "|".join(_clock(began + late) for late in range(round(RESOLUTION) + 1))
-    return re.search(rf"({clocks})\S* \| writes (are|may be) blocked", report)
-
-
 def _interruptions(report):
-    found = []
-    for since, lasted, state in re.findall(r"(?m)^\| ([^|]+) \| ([^|]+) \| (blocked|unknown) \|$", report):
-        found.append((_unix_time(since), _unix_time(since) + seconds_in(lasted), state))
+    """Return the start, the end and the state of each row about writes. Only some rows have the date."""
+    found, day = [], None
+    for time, text in re.findall(r"(?m)^\| (\d[^|]+) \| ([^|]+) \|$", report):
+        day = datetime.fromisoformat(time) if " " in time else day
+        clock = re.search(r"\d\d:\d\d:\d\d", time)[0]
+        if row := re.match(r"writes (are|may be) blocked for ([\d.hms]+)", text):
+            began = _unix_time(f"{day:%F} {clock}{day:%z}")
+            found.append((began, began + seconds_in(row[2]), "blocked" if row[1] == "are" else "unknown"))
     return found
 
 

@@ -46,10 +46,10 @@ def test_the_report_of_dead_hosts_has_the_whole_outage_and_its_alert():
     assert "No sidecar saw a working leader. That is not proven.\n" in text
     assert "  - Due to page after 12s: RaftQuorumLost.\n" in text
     assert re.findall(r"\d \| (.*) \|", text.partition("## Timeline")[2]) == [
-        "writes may be blocked: no sidecar sees a working leader",
+        "writes may be blocked for 2m10s: no sidecar sees a working leader",
         "n2 lost contact with n1",
         "n2 lost contact with n3",
-        "alert after 12s: They are unreachable.",
+        "page due after 12s: They are unreachable. (RaftQuorumLost)",
         "n2 reaches a majority of the voters again",
         "a sidecar sees a working leader again",
     ]

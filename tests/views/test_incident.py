@@ -48,7 +48,7 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
         }
     )
     assert "For 5.00s of that time, it is proven." in text
-    assert "| 3m20s | critical | The cluster had no leader. | no_leader |" in text
+    assert "| problem for 3m20s: The cluster had no leader. (no_leader) |" in text
 
 
 @pytest.mark.parametrize(("name", "blocks"), [("quorum_lost", True), ("leader_unresponsive", False)])
@@ -62,7 +62,7 @@ def test_a_leader_that_any_sidecar_saw_may_have_accepted_writes():
     writes = [WritePeriod(0.0, 100.0, True), WritePeriod(100.0, 150.0, False)]
     text = report({"n1": [], "n2": elected}, [], 0.0, 150.0, writes)
     assert "Writes were blocked for 43s" in text
-    assert "| 7.00s | unknown |" in text
+    assert "| writes may be blocked for 7.00s: " in text
 
 
 def test_only_the_sidecar_of_the_leader_detects_that_it_commits_nothing():
@@ -74,8 +74,8 @@ def test_an_active_problem_has_one_row_that_ends_with_the_bundle_and_its_first_s
     events = {node: [check(at, RAISED, "peer_offline", "n4")] for node, at in (("n1", 900.0), ("n2", 901.0))}
     health = HealthView("warning", (offline_check("n4"),))
     text = written(events, health, health)
-    (row,) = [line for line in text.partition("## Problems")[2].splitlines() if "still active" in line]
-    assert "| 1m40s, still active | warning | check_raised: peer_offline | peer_offline |" in row
+    (row,) = [line for line in text.splitlines() if "still active" in line]
+    assert "| problem for 1m40s, still active: check_raised: peer_offline (peer_offline) |" in row
     assert (
         text.count("- warning: n4 is offline. Writes continue. (peer_offline, for 1m15s) Start the node.")
         == 1
@@ -84,14 +84,16 @@ def test_an_active_problem_has_one_row_that_ends_with_the_bundle_and_its_first_s
 
 def test_a_problem_lasts_from_its_beginning_and_not_from_its_confirmation():
     cleared = Event(9, 233.0, CLEARED, peer="n3", check="peer_offline", before_for=148.0)
-    assert "| 2m28s | warning |" in written({"n1": [check(100.0, RAISED, "peer_offline", "n3"), cleared]})
+    assert "| problem for 2m28s: " in written({"n1": [check(100.0, RAISED, "peer_offline", "n3"), cleared]})
     active = {"n1": [check(940.0, RAISED, "peer_offline", "n4")]}
-    assert "| 1m15s, still active |" in written(active, HealthView("warning", (offline_check("n4"),)))
+    assert "| problem for 1m15s, still active: " in written(
+        active, HealthView("warning", (offline_check("n4"),))
+    )
 
 
 def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
     events = [check(100.0, RAISED, "peer_offline", "n3"), Event(2, 130.0, EntryKind.STARTED)]
-    assert "| 30s | warning | n3 was offline. |" in written({"n1": events})
+    assert "| problem for 30s: n3 was offline. " in written({"n1": events})
 
 
 def test_without_a_history_it_is_unknown_whether_writes_worked():
@@ -99,7 +101,7 @@ def test_without_a_history_it_is_unknown_whether_writes_worked():
     assert "may have been blocked for 15m00s" in text
     assert "No sidecar saw a working leader. That is not proven." in text
     assert "working majority" not in text
-    assert "## Problems\n\nNone." in text
+    assert "problem" not in text
 
 
 def test_a_report_without_events():
@@ -151,13 +153,17 @@ def test_the_first_screen_has_the_blocked_and_the_unknown_time_and_each_cause():
         WritePeriod(200.0, 250.0, False),
         WritePeriod(270.0, 999.0, True),
     ]
-    first, rest = report(events, [], 0.0, 1000.0, writes).split("## Interruptions")
+    first, rest = report(events, [], 0.0, 1000.0, writes).split("## Timeline")
     assert "- Writes may have been blocked for 1m20s" in first
     assert "No sidecar saw a working leader. For 50s of that time, it is proven." in first
-    causes = [line.split(" | ")[-1] for line in first.splitlines() if line.startswith("| 19")]
-    assert causes == ["n2 is sealed. Later: n2 and n3 are sealed. |", "n3 is unreachable. |"]
-    assert "| test | A test. |" in rest
-    assert "| warning | n2 is sealed. |" in rest
+    assert "  - Cause: n2 is sealed. Later: n2 and n3 are sealed.\n" in first
+    assert all(f": {each} (" in rest for each in ("A test.", "n2 is sealed.", "n3 is unreachable."))
+
+
+def test_the_cause_of_an_outage_is_a_confirmed_problem():
+    suspected = replace(check(100.0, RAISED, "quorum_lost"), summary="Only suspected.")
+    confirmed = replace(check(110.0, RAISED, "quorum_at_risk"), summary="n3 is down.", blocks_writes=False)
+    assert "  - Cause: n3 is down.\n" in written({"n1": [suspected], "n2": [confirmed]})
 
 
 @pytest.mark.parametrize(("worked_until", "was_due"), [(60.0, True), (1000.0, False)])

@@ -1,5 +1,7 @@
 """The timeline of a report has the rows that a person would write."""
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -17,7 +19,7 @@ from tests.health.sidecars import Sidecars
 
 def table(text):
     lines = text.partition("## Timeline")[2].splitlines()[4:]
-    return [tuple(line.strip("| ").split(" | ")) for line in lines]
+    return [tuple(line.strip("| ").split(" | ")) for line in lines if line.startswith("|")]
 
 
 def rows(events, writes=(), health=(), until=1000.0):
@@ -58,12 +60,48 @@ def test_each_change_has_one_row(first, second, expected):
     assert rows({"n1": first, "n2": second}) == expected
 
 
-@pytest.mark.parametrize(
-    ("after", "end"), [([], []), ([WritePeriod(300.0, 1000.0, True)], ["writes work again"])]
-)
-def test_only_evidence_ends_an_outage(after, end):
+@pytest.mark.parametrize(("after", "has_ended"), [([], False), ([WritePeriod(300.0, 1000.0, True)], True)])
+def test_only_evidence_ends_an_outage(after, has_ended):
     blocked = [WritePeriod(100.0, 150.0, False), WritePeriod(200.0, 250.0, False)]
-    assert rows({"n1": []}, [*blocked, *after]) == ["writes are blocked", *end]
+    found = [each.partition(" for ")[0] for each in rows({"n1": []}, [*blocked, *after])]
+    assert found == ["writes are blocked", "writes may be blocked"] * 2 + ["writes work again"] * has_ended
+
+
+def absence(check, peer="n3"):
+    """Return the events of a problem from second 10 to 60, which has not alerted."""
+    raised = Event(1, 25, EntryKind.CHECK_RAISED, peer, check=check, summary="Something is wrong.")
+    return [raised, Event(2, 60, EntryKind.CHECK_CLEARED, peer, check=check, before_for=50)]
+
+
+@pytest.mark.parametrize("all_events", [False, True])
+def test_a_clean_reboot_is_listed_once_and_is_no_incident(all_events):
+    problems = (*absence("peer_offline"), *absence("quorum_at_risk", None))
+    events = {"n1": sorted([DIES, *problems, change(60, "recovering", "online")], key=lambda each: each.at)}
+    text = report(events, [], 0.0, 100.0, [WritePeriod(0.0, 100.0, True)], all_events=all_events)
+    assert re.findall(r"(?m)^## (.*)", text) == ["Impact", "Timeline"]
+    assert "problem for" not in text
+    assert all_events or [row for _, row in table(text)] == ["n3 is offline", "n3 is online again"]
+
+
+@examples(
+    "failure, problem",
+    {
+        "another check": (DIES, absence("disk_full")),
+        "another member": (DIES, absence("peer_offline", "n2")),
+        "a later failure": (replace(DIES, at=500), absence("quorum_at_risk", None)),
+        "an earlier failure": (replace(DIES, at=-10), absence("quorum_at_risk", None)),
+    },
+)
+def test_a_problem_that_no_failure_explains_has_a_row(failure, problem):
+    text = report({"n1": problem, "n2": [failure]}, [], -100.0, 1000.0)
+    assert text.count("| problem for 50s: Something is wrong. (") == 1
+
+
+@pytest.mark.parametrize("all_events", [False, True])
+def test_each_blocked_time_has_one_row(all_events):
+    writes = [WritePeriod(at, at + 50.0, work=bool(at % 100)) for at in range(0, 500, 50)]
+    text = report({"n1": []}, [], 0.0, 500.0, writes, all_events=all_events)
+    assert text.count("| writes are blocked for 50s |") == 5
 
 
 def test_only_the_first_row_of_a_day_has_the_date():
@@ -72,11 +110,11 @@ def test_only_the_first_row_of_a_day_has_the_date():
     assert times == [local_time(10), local_time(20)[11:19], local_time(90_000)]
 
 
-@pytest.mark.parametrize(("replaced_by", "end"), [(None, ["solved after 50s: n3 was offline."]), ("x", [])])
-def test_a_bundle_without_alerts_shows_its_problems(replaced_by, end):
+@pytest.mark.parametrize("replaced_by", [None, "x"])
+def test_a_bundle_without_alerts_shows_its_problems(replaced_by):
     raised = event(25, EntryKind.CHECK_RAISED, check="peer_offline", summary="n3 is down.")
     cleared = event(60, EntryKind.CHECK_CLEARED, check="peer_offline", before_for=50, replaced_by=replaced_by)
-    assert rows({"n1": [raised, cleared]}) == ["problem: n3 is down.", *end]
+    assert rows({"n1": [raised, cleared]}) == ["problem for 50s: n3 is down. (peer_offline)"]
 
 
 def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
@@ -98,7 +136,7 @@ def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
     during = after(35)  # the restart time counts from the last contact, a second before the problem
     assert during[:2] == [
         "n3 is running, but sealed",
-        "alert after 29s: n3 is sealed. One more failure stops writes.",
+        "page due after 29s: n3 is sealed. One more failure stops writes. (RaftQuorumAtRisk)",
     ]
     sidecars.dead, sidecars.evidence["n3"] = set(), []
     later = after(10)
@@ -107,7 +145,7 @@ def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
     assert sum(each.sealed for each in recorder.log.after(0, 99)) == 1
 
 
-def test_a_long_time_without_evidence_about_the_writes_has_a_row():
+def test_a_time_without_evidence_about_the_writes_has_a_row_and_a_long_one_also_its_end():
     writes = [WritePeriod(start, end, work=True) for start, end in ((0, 100), (108, 200), (240, 300))]
     timeline = report({"n1": []}, [], 0, 300, writes).partition("## Timeline")[2]
-    assert (timeline.count("may be blocked"), timeline.count("a working leader again")) == (1, 1)
+    assert (timeline.count("may be blocked"), timeline.count("a working leader again")) == (2, 1)
