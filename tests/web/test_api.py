@@ -386,7 +386,7 @@ async def test_without_a_configured_token_changes_over_tcp_are_rejected(sidecar,
 
 # documentation
 
-API = (Path(__file__).parents[2] / "docs" / "api.md").read_text()
+API = "".join(path.read_text() for path in (Path(__file__).parents[2] / "docs").rglob("api*.md"))
 
 
 def words(text):
