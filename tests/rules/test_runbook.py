@@ -83,8 +83,9 @@ def test_the_list_of_alerts_has_every_alert_with_its_severity():
     assert listed == {name: alert["labels"]["severity"] for name, alert in ALERTS.items()}
 
 
-def test_alerting_names_the_other_alerts_that_an_override_mutes():
-    sentence = ALERTING.partition("An override mutes the checks about its member")[2].partition(".")[0]
+def test_operations_names_the_other_alerts_that_an_override_mutes():
+    operations = (REPOSITORY / "docs" / "operations.md").read_text()
+    sentence = operations.partition("The member alone does not raise")[2].partition(".")[0]
     muted = {
         check.alert
         for check in CHECKS
@@ -147,7 +148,6 @@ def test_every_metric_and_every_recorded_series_that_is_named_exists():
         "raft_multiplier",
         "raft_trailing_logs",
         "raft_cluster",
-        "raft_target_namespace",
     }
     assert {name for name in named if ":" in name} <= rulebook.RECORDS.keys()
     assert {name for name in named if ":" not in name} <= scraped
