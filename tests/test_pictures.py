@@ -26,7 +26,7 @@ from generators.pictures.incident import (
     row,
     spans,
 )
-from generators.pictures.timeline import WIDTH, Scale, clock, document, label, lanes, timeline
+from generators.pictures.timeline import WIDTH, Scale, clock, document, label, timeline
 from lab.programs import find
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.receiver import Notification, NotifiedAlert
@@ -56,7 +56,12 @@ FIND_LAYOUT_ERRORS = """
       const meet = (a, b) => !apart(a, b) && !apart(b, a);
       const covered = ([, a], at) => texts.slice(0, at).some(([, b]) => meet(a, b));
       const outside = ([, a]) => a.x < 0 || a.x + a.width > width || a.y + a.height > height;
+      const points = all("svg path").flatMap((path) => Array.from(
+        { length: path.getTotalLength() }, (_, at) => path.getPointAtLength(at)));
+      const crossed = (box) => points.some(({ x, y }) => meet(box, { x, y, width: 0, height: 0 }));
       return {
+        crossed: all("svg text:not(.word)").filter((text) => crossed(text.getBBox()))
+          .map((text) => text.textContent),
         black: all("rect").filter((bar) => getComputedStyle(bar).fill === "rgb(0, 0, 0)")
           .map((bar) => bar.outerHTML),
         covered: texts.filter(covered).map(([text]) => text),
@@ -252,6 +257,7 @@ def test_rows_have_names_and_alerts_have_a_severity():
         "RaftQuorumAtRisk",
         "pager",
         "ticket",
+        "pager",
     ]
     assert {"warning; waits 1m", "critical"} <= set(texts(drawn, "note"))
     assert texts(drawn, "event") == ["kill -9 of n3", "n3 is started again"]
@@ -284,15 +290,20 @@ def test_notifications_are_marked_at_their_time():
     }
 
 
-def test_overlapping_texts_are_on_separate_lines():
-    notices = [Notice(at, "pager", "RaftQuorumAtRisk", "", "firing", "") for at in (20.0, 25.0, 200.0, 320.0)]
-    assert [(lane, before) for _, lane, before in lanes(notices, Scale(INCIDENT))] == [
-        (0, False),
-        (1, False),
-        (0, False),
-        (1, True),
-    ]
+def test_notifications_have_a_row_each_in_order_of_time():
+    notices = [Notice(at, "pager", "RaftQuorumAtRisk", "", "firing", "") for at in (25.0, 20.0, 320.0)]
+    drawn = timeline(msgspec.structs.replace(INCIDENT, notices=tuple(notices)))
+    marks = [(float(each.attrib["cy"]), float(each.attrib["cx"])) for each in elements(drawn, "circle")]
+    assert len({y for y, _ in marks}) == 3
+    assert [x for _, x in sorted(marks)] == sorted(x for _, x in marks)
     assert label(notices[-1]) == "+5:20 RaftQuorumAtRisk"
+
+
+def test_the_legend_names_each_state_whose_bars_are_too_narrow_for_its_word():
+    assert texts(timeline(INCIDENT), "legend") == []
+    brief = Row("n3", "", (Span(0, 5, "recovering"), Span(5, 300, "online"), Span(300, 305, "recovering")))
+    drawn = timeline(msgspec.structs.replace(INCIDENT, reports=(brief,)))
+    assert (texts(drawn, "legend"), len(elements(drawn, "rect", "recovering"))) == (["recovering"], 3)
 
 
 @pytest.mark.parametrize(
@@ -335,7 +346,7 @@ def test_chromium_renders_colours_and_no_overlapping_texts(tmp_path):
 
     with camera(tmp_path) as taken:
         taken.take("alerts", FRAMES["alerts"], show)
-    assert found == [{"black": [], "covered": [], "outside": []}] * 2
+    assert found == [{"crossed": [], "black": [], "covered": [], "outside": []}] * 2
     light, dark = size_of(tmp_path / "alerts.png"), size_of(tmp_path / "alerts-dark.png")
     assert light == dark
     assert light[0] == FRAMES["alerts"].width * FRAMES["alerts"].scale

@@ -39,7 +39,7 @@ def incident(prometheus: str, moments: Moments, notifications: Iterable[Notifica
     ]
     tolerance = [
         (word, times)
-        for word, comparison in (("1", "== 1"), ("none", "== 0"), ("quorum lost", "< 0"))
+        for word, comparison in (("1", "== 1"), ("none", "== 0"), ("lost", "< 0"))
         for _, times in ask(f"raft_cluster_failure_tolerance{{{_OF_N1}}} {comparison}")
     ]
     return Incident(

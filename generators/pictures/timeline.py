@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from html import escape
 from typing import Final
 
@@ -14,8 +14,6 @@ _LEFT: Final = 240
 _RIGHT: Final = WIDTH - 24
 _ROW: Final = 30
 _BAR: Final = 20
-_BOTTOM: Final = 10_000
-"""The end of vertical lines, below the visible part."""
 _LETTER_WIDTH: Final = 7.6
 """The maximum average width of a letter at 13 pixels."""
 
@@ -43,18 +41,43 @@ class Drawing:
         self._parts: list[str] = []
         self._bars: dict[tuple[str, str], tuple[float, float]] = {}
         """The end and the vertical position of each alert's bars."""
+        self._verticals: list[tuple[str, float, float]] = []
+        """The kind, the horizontal position and the top of each vertical line."""
+        self._classes: dict[str, str] = {}
+        """The classes of each state's bars."""
+        self._named: set[str] = set()
+        """The states that have a bar with room for their word."""
 
     def ruler(self) -> None:
-        """Draw the time axis and the events."""
+        """Draw the time axis and the events. Each event has its own row, so that no line crosses its text."""
+        top = self.below + 24 + len(self._incident.events) * _BAR
         for minute in range(int(self._incident.start // 60) + 1, int(self._incident.end // 60) + 1):
             x = self._scale.x(minute * 60)
             self._text(x, self.below, clock(minute * 60), "minute")
-            self._behind.append(_path("grid", f"M{x:g} {self.below + 8:g}V{_BOTTOM}"))
-        self.below += 24
+            self._behind.append(_path("grid", f"M{x:g} {self.below + 4:g}v6"))
+            self._verticals.append(("grid", x, top))
+        self.below += 8
         for event in self._incident.events:
+            self.below += _BAR
             x = self._scale.x(event.at)
             self._text(x + 6, self.below, event.text, "event")
-            self._behind.append(_path("happened", f"M{x:g} {self.below - 16:g}V{_BOTTOM}"))
+            self._verticals.append(("happened", x, self.below - 12))
+
+    def end_lines(self) -> None:
+        """Draw the vertical lines of the ruler down to here."""
+        self._behind += [_path(kind, f"M{x:g} {top:g}V{self.below:g}") for kind, x, top in self._verticals]
+
+    def legend(self) -> None:
+        """Name the colour of each state whose bars were all too narrow for its word."""
+        unnamed = {state: classes for state, classes in self._classes.items() if state not in self._named}
+        if not unnamed:
+            return
+        x, middle = float(_LEFT), self.below + _ROW / 2 + 8
+        for state, classes in unnamed.items():
+            self._bar(classes, x, _BAR, middle)
+            self._text(x + _BAR + 6, middle + 5, state, "legend")
+            x += _BAR + 24 + len(state) * _LETTER_WIDTH
+        self.below += _ROW + 8
 
     def title(self, text: str, note: str) -> None:
         """Start a section."""
@@ -72,12 +95,11 @@ class Drawing:
         for span in row.spans:
             x, end = self._scale.x(span.start), self._scale.x(span.end)
             classes = escape(f"{kind} {span.state}".strip())
-            self._parts.append(
-                f'<rect class="bar {classes}" x="{x:g}" y="{middle - _BAR / 2:g}" '
-                f'width="{max(end - x, 1.5):g}" height="{_BAR}" rx="2"/>'
-            )
+            self._bar(classes, x, max(end - x, 1.5), middle)
             if end - x > len(span.state) * _LETTER_WIDTH + 8:
                 self._text(x + 6, middle + 5, span.state, "word")
+                self._named.add(span.state)
+            self._classes.setdefault(span.state, classes)
         self.below += _ROW + (8 if row.note else 0)
         return middle
 
@@ -88,20 +110,19 @@ class Drawing:
         middle = self.row(named, alert.severity)
         self._bars[alert.name, alert.member] = self._scale.x(alert.spans[-1].end), middle
 
-    def receiver(self, name: str, notices: Sequence[Notice]) -> None:
-        """Draw the notifications of a receiver, with lines to the alerts."""
-        top = self.below
-        self._text(0, top + _ROW / 2 + 5, name, "name")
-        for each, lane, before in lanes(notices, self._scale):
-            x, y = self._scale.x(each.at), top + lane * _ROW + _ROW / 2
-            if (bar := self._bars.get((each.alert, each.member))) is not None:
-                end, middle = bar
-                self._behind.append(_path("tie", f"M{min(x, end):g} {middle:g}H{x:g}V{y:g}"))
-            self._parts.append(f'<circle class="mark {each.status}" cx="{x:g}" cy="{y:g}" r="6"/>')
-            self._text(
-                x - 12 if before else x + 12, y + 5, label(each), "notice before" if before else "notice"
-            )
-            self.below = max(self.below, y + _ROW / 2)
+    def notice(self, notice: Notice) -> None:
+        """Draw the row of a notification, with a line to its alert.
+
+        The text is left of the mark. So if the rows are in order of time, no line crosses a text.
+        """
+        x, y = self._scale.x(notice.at), self.below + _ROW / 2
+        self._text(0, y + 5, notice.receiver, "name")
+        if (bar := self._bars.get((notice.alert, notice.member))) is not None:
+            end, middle = bar
+            self._behind.append(_path("tie", f"M{min(x, end):g} {middle:g}H{x:g}V{y:g}"))
+        self._parts.append(f'<circle class="mark {notice.status}" cx="{x:g}" cy="{y:g}" r="6"/>')
+        self._text(x - 12, y + 5, label(notice), "notice")
+        self.below += _ROW
 
     def svg(self) -> str:
         """Return the SVG."""
@@ -109,25 +130,16 @@ class Drawing:
         drawn = "".join((*self._behind, *self._parts))
         return f'<svg xmlns="http://www.w3.org/2000/svg" {size}>{drawn}</svg>'
 
+    def _bar(self, classes: str, x: float, width: float, middle: float) -> None:
+        place = f'x="{x:g}" y="{middle - _BAR / 2:g}" width="{width:g}" height="{_BAR}"'
+        self._parts.append(f'<rect class="bar {classes}" {place} rx="2"/>')
+
     def _text(self, x: float, y: float, text: str, kind: str) -> None:
         self._parts.append(f'<text class="{kind}" x="{x:g}" y="{y:g}">{escape(text)}</text>')
 
 
 def _path(kind: str, way: str) -> str:
     return f'<path class="{kind}" d="{way}"/>'
-
-
-def lanes(notices: Iterable[Notice], scale: Scale) -> Iterable[tuple[Notice, int, bool]]:
-    """Yield each notification with a free line, and whether its text is left of the mark."""
-    taken: list[float] = []
-    for each in notices:
-        x, width = scale.x(each.at), len(label(each)) * _LETTER_WIDTH + 20
-        before = x + width > _RIGHT
-        start = x - width if before else x - 8
-        end = x + 8 if before else x + width
-        lane = next((number for number, until in enumerate(taken) if until <= start), len(taken))
-        taken[lane : lane + 1] = [end]
-        yield each, lane, before
 
 
 def label(notice: Notice) -> str:
@@ -155,9 +167,11 @@ def timeline(incident: Incident) -> str:
     drawing.title("Alerts in Prometheus", "with the shipped rules")
     for alert in incident.alerts:
         drawing.alert(alert)
+    drawing.end_lines()
     drawing.title("Notifications from Alertmanager", "with the shipped configuration")
-    for name in dict.fromkeys(each.receiver for each in incident.notices):
-        drawing.receiver(name, [each for each in incident.notices if each.receiver == name])
+    for notice in sorted(incident.notices, key=lambda each: each.at):
+        drawing.notice(notice)
+    drawing.legend()
     return drawing.svg()
 
 
