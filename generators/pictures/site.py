@@ -20,6 +20,12 @@ _SUBNET: Final = "10.0.0"
 _MONITORING_HOST: Final = 9
 """These give the addresses of Getting started. The hosts have no route to any other network."""
 _CA_FILE: Final = "etc/vault.d/ca.pem"
+_HIDE_SHARED_KERNEL: Final = """mount --bind /dev/null /proc/vmstat
+[ ! -d /proc/pressure ] || mount -t tmpfs none /proc/pressure"""
+"""Hides the kernel's counts of OOM kills and waiting tasks from ``doctor``.
+
+The hosts are containers, so these files describe the machine that runs them, and not the host in the manual.
+"""
 
 Keep = Callable[[str, str], None]
 """Takes the name and the text of a sample."""
@@ -62,6 +68,7 @@ def installed(home: Path, keep: Keep) -> Iterator[Site]:
         first = hosts[0]
         _use_usual_paths(first)
         for machine in machines:
+            machine.run(_HIDE_SHARED_KERNEL)
             machine.run(walkthrough.INSTALL)
         require(
             "the autopilot has all voters",
