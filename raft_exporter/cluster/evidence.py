@@ -765,6 +765,12 @@ class Report(Struct, frozen=True, tag=True):
     roster: ReportedRoster | None = None
     member_logs: tuple[MemberLog, ...] = ()
     """What the leader's autopilot knows about the members whose own sidecars do not report their logs."""
+    opaque_ports: tuple[tuple[str, float], ...] = ()
+    """The members whose Raft ports accept the reporter's probes, and close them without an answer.
+
+    Each entry has the member's id, and the seconds since the last such probe. It shows that the link works,
+    but not that the member does, so ``members`` can lack a row for that member.
+    """
     leaderless_for: float | None = None
     """The seconds since the reporting sidecar's node last had a leader. None if that is unknown.
 

@@ -64,11 +64,25 @@ def observed_links(state: ClusterState, now: float) -> dict[str, dict[str, Obser
         # A sidecar whose node has a longer HeartbeatTimeout probes less often.
         unit = report.heartbeat_timeout or limits.unit
         silent_after = max(limits.suspect_after, unit * limits.policy.suspect_after)
-        links[source] = _links(source, received.leader or report.leader, rows, received.at, silent_after)
+        found = _links(source, received.leader or report.leader, rows, received.at, silent_after)
+        opaque = [(peer, seconds) for peer, seconds in report.opaque_ports if peer in state.members]
+        links[source] = _with_opaque_ports(found, opaque, received.at)
     if (own := state.node.id) is not None:
         leader = own if state.role(now) is Role.LEADER else state.node.leader_id
-        links[own] = _links(own, leader, _own_rows(state, now), now, limits.suspect_after)
+        found = _links(own, leader, _own_rows(state, now), now, limits.suspect_after)
+        links[own] = _with_opaque_ports(found, state.opaque_ports(now), now)
     return links
+
+
+def _with_opaque_ports(
+    links: dict[str, ObservedLink], ports: Iterable[tuple[str, float]], at: float
+) -> dict[str, ObservedLink]:
+    """Add the links to ports that close each probe without an answer, as Consul's does if it requires TLS."""
+    return links | {
+        peer: ObservedLink(LinkState.CONNECTED, seconds, at)
+        for peer, seconds in ports
+        if peer not in links or not links[peer].cannot_connect
+    }
 
 
 def _own_rows(state: ClusterState, now: float) -> Iterable[ReportedMember]:

@@ -283,10 +283,16 @@ class ClusterState:
             leader=self.node.leader_id if self._has_leader(now) else "",
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
+            opaque_ports=self.opaque_ports(now),
             roster=self.roster.report(),
             leaderless_for=age(self.node.had_leader_at, now),
             member_logs=self._relayed_logs(now) if self.role(now) is Role.LEADER else (),
         )
+
+    def opaque_ports(self, now: float) -> tuple[tuple[str, float], ...]:
+        """Return the members whose Raft ports have lately closed a probe, each with the seconds since."""
+        ages = ((peer, now - member.evidence.opaque_at) for peer, member in self.members.items())
+        return tuple((peer, max(each, 0.0)) for peer, each in ages if each < self.thresholds.suspect_after)
 
     def _relayed_logs(self, now: float) -> tuple[MemberLog, ...]:
         """Return the members' log positions that come from the leader's autopilot, for the report.

@@ -1,6 +1,6 @@
 """What each sidecar has itself observed on its links. H is one second."""
 
-from raft_exporter.cluster.evidence import Server
+from raft_exporter.cluster.evidence import Outcome, Server
 from raft_exporter.cluster.links import LinkState, ObservedLink, observed_links
 from tests.cluster.story import (
     Story,
@@ -62,6 +62,22 @@ def test_a_sidecar_that_probes_less_often_may_be_silent_for_longer():
     story = Story(h=0.3)
     story.take(report("n2", row("n3", raft=1.5), row("n1", raft=2.0), heartbeat_timeout=1.0))
     assert states(story, "n2") == {"n3": "connected", "n1": "no_answer"}
+
+
+def test_a_port_that_closes_each_probe_is_connected_without_a_report_from_its_host():
+    story = Story()
+    story.repeat(10, probe("n2"), probe("n3", Outcome.BAD_ANSWER))
+    assert ("n3" in story.rows(), states(story)["n3"]) == (False, "connected")
+    assert story.table.report(story.now).opaque_ports == (("n3", 0.0),)
+    story.repeat(20, probe("n2"), unreachable("n3"))
+    assert (story.table.report(story.now).opaque_ports, states(story)["n3"]) == ((), "no_connection")
+
+
+def test_a_reported_port_that_closes_probes_is_connected_unless_connections_fail():
+    story = Story()
+    ports = ("n1", 0.5), ("n3", 0.5), ("n9", 0.5)
+    story.take(report("n2", row("n1", unconnected=0.2), opaque_ports=ports))
+    assert states(story, "n2") == {"n1": "no_connection", "n3": "connected"}
 
 
 def test_a_server_that_is_not_a_member_has_no_link():

@@ -318,6 +318,8 @@ class ReportDocument(Struct):
     overrides_proof: str = ""
     host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
     """The name of each member's host or pod, by member id."""
+    opaque_ports: Annotated[dict[str, _Age], Meta(max_length=MAX_ENTRIES)] = {}
+    """The seconds since each Raft port closed a probe. Sidecars before version 0.9.0 do not send it."""
     roster: _Roster | None = None
     member_logs: Annotated[list[_MemberLog], Meta(max_length=MAX_ENTRIES)] = []
     """The log positions that the leader's autopilot reports. Sidecars before version 0.8.0 do not send it."""
@@ -386,6 +388,7 @@ def encode(
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
+        opaque_ports={peer: age for peer, age in report.opaque_ports[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
         roster=_encode_roster(report.roster),
         member_logs=[
             _MemberLog(log.peer, log.last_log_index, log.age)
@@ -447,6 +450,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
             for peer, name in document.host_names.items()
             if HOST_NAME.fullmatch(name) and is_text(peer, _MAX_ID)
         ),
+        opaque_ports=tuple(each for each in document.opaque_ports.items() if is_text(each[0], _MAX_ID)),
         roster=_decode_roster(document.roster),
         member_logs=tuple(MemberLog(**asdict(log)) for log in document.member_logs),
     )

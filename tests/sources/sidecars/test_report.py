@@ -107,6 +107,7 @@ REPORT = Report(
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
     member_logs=(MemberLog("n2", 0, 2.5),),
+    opaque_ports=(("n2", 0.5),),
     leaderless_for=4.5,
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
@@ -236,6 +237,7 @@ BODY = {
     "muted": [{"id": "n3", "seconds": 60.0}],
     "muted_if_refused": [],
     "host_names": {"n1": "vault1"},
+    "opaque_ports": {"n2": 0.5},
     "overrides": [
         {
             "set_at": WALL - 60,
