@@ -3,7 +3,7 @@
 from raft_exporter.cluster.evidence import Configuration, Server
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.views.recovery import advice
-from tests.cluster.story import N1, names_all
+from tests.cluster.story import N1, N2, N3, examples, names_all
 from tests.health.sidecars import Sidecars
 
 WRONG = Configuration((Server("typo", N1.address),))
@@ -56,3 +56,16 @@ def test_it_counts_again_when_a_leader_has_corrected_its_configuration():
     sidecars.evidence["n1"] = [Configuration(sidecars.servers[:3])]
     sidecars.dead, sidecars.leader = set(), "n2"
     assert sidecars.run(30).answers() == {("n2", True)}
+
+
+@examples(
+    "servers, title",
+    {
+        "a wrong id": (WRONG.servers, "n1 is not in its own Raft configuration."),
+        "a removal": ((N2, N3), "n1 is running, but is not a member of the cluster."),
+    },
+)
+def test_a_server_that_keeps_the_configuration_under_a_leader_is_not_called_removed(servers, title):
+    sidecars = Sidecars()
+    sidecars.leader, sidecars.evidence["n1"] = "n2", [Configuration(servers)]
+    assert sidecars.run(62)["n1"].health.ledger.open["node_removed", "n1"].title == title

@@ -86,6 +86,24 @@ _NOT_FORMED: Final = Cause(
     "bootstrap_expect servers with the same setting, datacenter and region. {list_gossip}",
     "{member} has not formed or joined a cluster yet.",
 )
+_UNLISTED: Final = replace(
+    causes.UNLISTED,
+    name="wrong_configuration",
+    step="Check the node id of {member}. If it has changed, restore it. If a peers.json had a wrong id, "
+    f"stop the server {IF_SAFE}, copy its data to a safe place, empty its directory, {{rejoin}}.",
+)
+
+
+def _has_wrong_configuration(inputs: CheckInput) -> bool:
+    """Return whether this node's Raft configuration has another id at its address, and lacks its leader.
+
+    Such a configuration comes from a wrong ``peers.json`` or a changed id, and not from a removal. A leader
+    replaces it only if the logs differ, or when the members change.
+    """
+    node, members = inputs.state.node, inputs.state.members
+    addresses = {member.server.address for member in members.values() if not member.removed}
+    is_here = not addresses.isdisjoint({node.address, node.opinion.address} - {""})
+    return is_here and inputs.state.own is None and inputs.leader.id not in members
 
 
 def _node_removed(inputs: CheckInput) -> Iterator[Finding]:
@@ -94,7 +112,7 @@ def _node_removed(inputs: CheckInput) -> Iterator[Finding]:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
         yield Finding(cause=_NOT_FORMED, detail=expects)
     elif inputs.status and inputs.state.is_member is False:
-        yield Finding()
+        yield Finding(cause=_UNLISTED if _has_wrong_configuration(inputs) else None)
 
 
 NODE_REMOVED: Final = HealthCheck(
@@ -109,7 +127,7 @@ NODE_REMOVED: Final = HealthCheck(
     condition=_node_removed,
     subject=Subject.NODE,
     show_pending=True,
-    causes=(_NOT_FORMED,),
+    causes=(_NOT_FORMED, _UNLISTED),
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(

@@ -62,7 +62,7 @@ MEANINGS: Final = {
         failure=Failure.MEMBERSHIP,
         summary="{member} {is} not in {its} own Raft configuration.",
         step="Check the node id of {member}, and any peers.json that {they} started with. Start the other "
-        "voters: their leader corrects the configuration.",
+        "voters, which can elect a leader without {it}.",
     ),
     Sign.EXPIRED: Meaning(
         failure=Failure.INVALID_CERTIFICATE,

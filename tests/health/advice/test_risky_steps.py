@@ -38,6 +38,7 @@ STEPS = {
     "stranger": ("the operator knows the other server", "If it is a replacement"),
     "quorum_at_risk": ("the operator can't start the voter", "back, or"),
     "node_removed": ("the operator has read the members", "should be a member. If so"),
+    "wrong_configuration": ("the operator knows of the peers.json, and the quorum stays", ALLOWED),
     "id_twice": ("the operator has compared the ids", "If they match"),
     "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
     "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
