@@ -41,6 +41,9 @@ def folds_of(
             is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
             is_outdated |= first.check is NO_LEADER and problem.check is LEADER_UNRESPONSIVE
             folds[problem.key] = REPEATED if is_outdated or _is_named(problem, first) else RELATED
+        elif any(other is not problem and other.title == problem.title for other in shown.values()):
+            # For example, each server has a problem that says "All servers reject the sidecars' token".
+            folds[problem.key] = REPEATED
     return folds
 
 

@@ -7,6 +7,7 @@ from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import Story, examples, fetched, leading, names_all, probe
 from tests.health.sidecars import Sidecars
 
@@ -125,6 +126,7 @@ def test_a_token_that_all_servers_refuse_is_not_the_fault_of_one_host(refusing, 
     sidecars.dead = dead
     ticket = sidecars.run(62)["n2"].health.ledger.open["token_refused", "n1"]
     assert ticket.title == title
+    assert sum(each.text.startswith(title) for each in problem_texts(sidecars.view("n2").health)) == 1
     assert ("snapshot was restored" in ticket.step) is title.startswith("All")
 
 
