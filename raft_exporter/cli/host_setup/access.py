@@ -15,7 +15,11 @@ from raft_exporter.cli.host_setup.files import CERT, NODE_TOKEN, Content, new_ve
 from raft_exporter.cli.host_setup.listener import refuse_certificate_of_server
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token
 from raft_exporter.cli.host_setup.systems import POLICY
-from raft_exporter.cli.host_setup.write_probe import is_probe_refused, plan_permission
+from raft_exporter.cli.host_setup.write_probe import (
+    check_unused_permission,
+    is_probe_refused,
+    plan_permission,
+)
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.runtime.errors import SetupError
@@ -51,6 +55,8 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         _check_certificate(plan, certificate)
     if plan.write_probe:
         plan_permission(plan, options)
+    else:
+        check_unused_permission(plan)
 
 
 def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
@@ -117,6 +123,7 @@ def _about_token(plan: SidecarPlan) -> Iterator[str]:
             "lasting one, run setup with --replace token, and without --token-file or --join"
         )
     if others := ", ".join(system.other_policies(api)):
+        plan.token_may_write = True
         yield (
             f"the token in {token.origin} may allow writes, with the policy {others}. Each host gets this "
             f"token, so it should have only the read-only policy {POLICY}"

@@ -56,7 +56,7 @@ class ServerConnection(NamedTuple):
             context = self.context or ssl.create_default_context()
             return context.wrap_socket(sock, server_hostname=self.server_name or url.hostname)
 
-    def send(self, method: str, path: str, body: Mapping[str, object] | int | None = None) -> ServerAnswer:
+    def send(self, method: str, path: str, body: object = None) -> ServerAnswer:
         """Return the answer to a request, with any status. SetupError if there is none."""
         url = urlsplit(self.url)
         headers = {self.token_header: self.token.reveal()} if self.token else {}

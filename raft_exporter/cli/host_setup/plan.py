@@ -272,6 +272,7 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
         restart_time=RESTART_TIME if restart_time is None else restart_time,
         expected_voters=joined.expected_voters if joined else None,
         write_probe=plan.write_probe,
+        token_may_write=plan.token_may_write,
     )
     plan.settings = configuration.parse(plan.config_text, f"the new {unit.config.name}").cluster
     return plan

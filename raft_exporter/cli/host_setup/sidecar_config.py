@@ -43,6 +43,7 @@ def configuration_text(
     restart_time: float = RESTART_TIME,
     expected_voters: int | None = None,
     write_probe: bool = False,
+    token_may_write: bool = False,
 ) -> str:
     """Return the text of a new configuration file.
 
@@ -72,7 +73,7 @@ def configuration_text(
         "  api:",
         *_key("    url", url),
         *([f"    {WRITE_PROBE_LINE}"] if write_probe else []),
-        *_key("    token_file", file(NODE_TOKEN), "" if write_probe else "read-only"),
+        *_key("    token_file", file(NODE_TOKEN), "" if write_probe or token_may_write else "read-only"),
         *(["    tls:", *tls] if tls else []),
         "web:",
         f'  listen: [":{port}"] # for Prometheus and the other sidecars',

@@ -70,6 +70,8 @@ class SidecarPlan:
     warnings: list[str] = field(default_factory=list)
     write_probe: bool = False
     """Whether the sidecar will send the write probe."""
+    token_may_write: bool = False
+    """Whether ``setup`` has found a permission of the sidecar's token that is not known to be read-only."""
     why_no_write_probe: str = ""
     """Why the server can't have the write probe, although it is wanted. Otherwise, empty."""
     policy_editor: Administrator | None = None

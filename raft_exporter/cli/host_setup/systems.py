@@ -84,6 +84,10 @@ class ServerSystem(ABC):
         """
         return "\n\n".join(part for part in self.probe_rule.split("\n\n") if _bare(part) not in _bare(rules))
 
+    def has_probe_rule(self, rules: str) -> bool:
+        """Return whether ``rules`` contain at least one part of :attr:`probe_rule`."""
+        return self.missing_probe_rule(rules) != self.probe_rule
+
     def has_policy(self, api: ServerConnection) -> bool:
         """Return whether the token of ``api`` has the policy named raft-exporter."""
         return POLICY in self._policies(api)
@@ -119,6 +123,13 @@ class ServerSystem(ABC):
     def lacking(self, api: ServerConnection) -> list[str]:
         """Return the permissions of :attr:`policy` that a token lacks, although it can read the members."""
         return []
+
+    @abstractmethod
+    def can_write(self, api: ServerConnection) -> bool:
+        """Return whether the server confirms that a token may write where the write probe does.
+
+        This only asks the server. It sends no write probe, because the user has not allowed a write.
+        """
 
     @abstractmethod
     def token_end(self, api: ServerConnection) -> float:
@@ -202,6 +213,14 @@ class _Vault(ServerSystem):
 
     def is_administrator(self, api: ServerConnection) -> bool:
         return "root" in self._policies(api)
+
+    def can_write(self, api: ServerConnection) -> bool:
+        """Return whether the token has any permission in its cubbyhole, as with the policy ``default``.
+
+        Our token may read neither its policy nor its capabilities. But each token may ask for a mount that
+        it can use, as ``vault kv`` does before each request.
+        """
+        return api.send("GET", "/v1/sys/internal/ui/mounts/cubbyhole").status == 200
 
     def accessor(self, api: ServerConnection) -> str:
         return str(self._own_token(api).get("accessor") or "")
@@ -299,6 +318,12 @@ class _Consul(_Agent):
     def is_administrator(self, api: ServerConnection) -> bool:
         return "global-management" in self._policies(api)
 
+    def can_write(self, api: ServerConnection) -> bool:
+        """Ask as Consul's own user interface does, because our token may not read its policy."""
+        question = {"Resource": "key", "Segment": "raft-exporter/probe", "Access": "write"}
+        answers = api.send("POST", "/v1/internal/acl/authorize", [question]).body
+        return isinstance(answers, list) and any(_object(each).get("Allow") is True for each in answers)
+
     def reports_data_dir(self, api: ServerConnection) -> bool:
         """Return whether Consul reports an absolute data directory.
 
@@ -354,6 +379,10 @@ class _Nomad(_Agent):
 
     def is_administrator(self, api: ServerConnection) -> bool:
         return _own_token(api).get("Type") == "management"
+
+    def can_write(self, api: ServerConnection) -> bool:
+        """Read our policy, which Nomad shows only to the tokens that have it."""
+        return self.has_probe_rule(str(_object(api.send("GET", self._POLICY).body).get("Rules")))
 
     def existing_policy(self, api: ServerConnection) -> str | None:
         return _unless_missing(api, self._POLICY, "Rules")

@@ -54,6 +54,28 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
         plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
 
 
+def check_unused_permission(plan: SidecarPlan) -> None:
+    """Add a warning if the token of a sidecar without the write probe can write.
+
+    For example, federated Nomad regions share their policies. If one region turns on the write probe, the
+    tokens of all regions get its permission.
+    """
+    system, administrator = plan.system, plan.administrator
+    if administrator:  # the token does not exist yet, so its policy decides
+        rules = administrator.rules(write_probe=False)
+        plan.token_may_write, can_write = not system.is_read_only_policy(rules), system.has_probe_rule(rules)
+    elif plan.token_may_write or NODE_TOKEN not in plan.files.wanted:
+        return  # another warning names the token's policies, or the sidecar has no token
+    else:
+        plan.token_may_write = can_write = system.can_write(plan.with_token)
+    if can_write:
+        plan.warnings.append(
+            f"the token for {system.title} can write, although this sidecar has no write probe. Unless other "
+            f"sidecars need that, give the token only the rules of examples/{system.name}/policy.hcl. See "
+            "docs/security.md#the-permission-for-the-write-probe"
+        )
+
+
 def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     """Test whether an existing or user-supplied token has the permission for the write probe.
 

@@ -137,14 +137,14 @@ class WriteRequest(NamedTuple):
 
     ``doctor`` shows it if the server does not accept the request.
     """
+    if_limited: str
+    """The remedy if a rate limit refuses the request. It names the server's settings."""
     body: Mapping[str, object] | int | None = None
     """The body of the request, which is sent as JSON."""
     answer: bytes = b""
     """How the body of a successful response begins, if the status alone does not show success."""
     has_own_keys: bool = False
     """Whether each sidecar should use its own key below ``path``. See ``probe_key.py`` for the reason."""
-    exempt_path: str = ""
-    """The path that exempts the probe from the server's rate limits. Empty if the system has none."""
 
     def path_of(self, key: str) -> str:
         """Return the path for a sidecar's own ``key``. On a system without such keys, that is ``path``."""

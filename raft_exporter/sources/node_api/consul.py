@@ -95,6 +95,8 @@ class ConsulAdapter(Agent):
         answer=b"false",
         permission="write on the key raft-exporter/probe",
         requirement="the probe needs the KV store of the server's API",
+        if_limited="raise the rate limit in the server's block limits: request_limits.write_rate, rpc_rate, "
+        "or, if the error is about connections, http_max_conns_per_client",
     )
 
     @staticmethod

@@ -77,6 +77,7 @@ class NomadAdapter(Agent):
         status=409,
         permission="write on the variable raft-exporter/probe in the namespace default",
         requirement="the probe needs Nomad 1.4 or later on all servers",
+        if_limited="raise limits.http_max_conns_per_client in the server's configuration, and restart it",
     )
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"

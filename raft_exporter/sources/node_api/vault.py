@@ -195,7 +195,8 @@ class VaultAdapter(Adapter):
         permission="delete on the paths cubbyhole/raft-exporter and cubbyhole/raft-exporter/+",
         requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
         has_own_keys=True,
-        exempt_path="cubbyhole/raft-exporter",
+        if_limited="raise the rate limit in sys/quotas/rate-limit, or add cubbyhole/raft-exporter to "
+        "rate_limit_exempt_paths in sys/quotas/config",
     )
     delivers = Adapter.delivers | {
         needs.MAIN_LOOPS: Condition.TOKEN,

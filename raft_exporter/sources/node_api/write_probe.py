@@ -135,9 +135,7 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
     error = f"status {answer.status}{words and ': '}{words}"
     is_received = not _SEALED.fullmatch(text)
     if answer.status == HTTPStatus.TOO_MANY_REQUESTS or _RATE_LIMIT.search(text):
-        remedy = "raise the rate limit"
-        if request.exempt_path:
-            remedy += f", or exempt {request.exempt_path} from it"
+        remedy = request.if_limited
     elif answer.status in {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN} or _TOKEN.search(text):
         remedy = (
             f"the token must be valid, and needs {request.permission}: run raft-exporter setup "

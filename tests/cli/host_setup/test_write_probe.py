@@ -12,6 +12,7 @@ from raft_exporter.cli.host_setup import changes, plan
 from raft_exporter.cli.host_setup.connection import ServerAnswer, ServerConnection
 from raft_exporter.cli.host_setup.files import Content, old_version
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
+from raft_exporter.cli.host_setup.listener import Listener
 from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import configuration_text, with_write_probe
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions
@@ -156,6 +157,30 @@ def test_a_new_token_without_the_probe_leaves_the_policy_as_it_is(nomad, rules):
     assert (nomad.writes, has_key()) == (["/v1/acl/token"], False)
 
 
+@pytest.mark.parametrize("replace", [[], ["token"]], ids=["the existing token", "a new token"])
+@pytest.mark.parametrize(("rules", "count"), [(NOMAD.policy, 0), (WITH_RULE, 1)], ids=["read-only", "writes"])
+def test_a_token_that_can_write_without_the_probe_gets_a_warning(nomad, replace, rules, count):
+    nomad.rules = rules
+    assert ["can write" in each for each in planned(replace=replace).warnings] == [True] * count
+    assert nomad.writes == []
+    assert planned(replace=replace, write_probe=True).warnings == []
+
+
+@pytest.mark.parametrize(("rules", "is_read_only"), [(None, True), (WITH_RULE, False), (OTHER_RULES, False)])
+def test_a_new_configuration_calls_only_a_read_only_token_read_only(nomad, monkeypatch, rules, is_read_only):
+    nomad.rules = rules
+    PLAIN.config.unlink()
+    PLAIN.config.with_name("node.token").unlink()
+    monkeypatch.setattr(
+        plan, "find_listener", lambda *_: Listener(ServerConnection("http://127.0.0.1:4646"), {})
+    )
+    monkeypatch.setattr(plan, "_port", lambda *_: 19641)
+    monkeypatch.setattr(type(NOMAD), "needs_token", lambda *_: True)
+    server = LocalServer(NOMAD, (("127.0.0.1", 4646),), "")
+    (found,) = plan.plan_host([server], ["nomad"], SetupOptions("prod", None, {}))
+    assert ("node.token # read-only" in found.config_text) == is_read_only
+
+
 @pytest.mark.parametrize("system", SERVER_SYSTEMS.values(), ids=list(SERVER_SYSTEMS))
 def test_both_policies_are_ours_and_only_one_is_read_only(system):
     both = f"{system.policy}\n{system.probe_rule}"
@@ -173,6 +198,22 @@ def test_nomads_policy_of_an_earlier_version_is_ours_and_gets_only_the_rule_for_
     run(write_probe=True)
     assert nomad.rules == earlier + SERVER_SYSTEMS["nomad"].probe_rule
     assert SERVER_SYSTEMS["nomad"].is_our_policy(nomad.rules)
+
+
+@pytest.mark.parametrize(
+    ("system", "answer", "can_write"),
+    [
+        ("vault", ServerAnswer(200, {"data": {"type": "cubbyhole"}}), True),
+        ("vault", ServerAnswer(403, {"errors": ["preflight capability check returned 403"]}), False),
+        ("consul", ServerAnswer(200, [{"Resource": "key", "Allow": True}]), True),
+        ("consul", ServerAnswer(200, [{"Resource": "key", "Allow": False}]), False),
+        ("consul", ServerAnswer(401, "ACL support disabled"), False),
+        ("nomad", ServerAnswer(403, "Permission denied"), False),
+    ],
+)
+def test_a_token_can_write_only_if_the_server_confirms_it(monkeypatch, system, answer, can_write):
+    monkeypatch.setattr(ServerConnection, "send", lambda *_: answer)
+    assert SERVER_SYSTEMS[system].can_write(ServerConnection("http://127.0.0.1:1")) == can_write
 
 
 class Vault:
