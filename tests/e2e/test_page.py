@@ -198,7 +198,7 @@ def test_an_offline_member_is_shown_within_two_seconds_of_its_detection(
         expect(page.locator(cell(leader, victim))).to_contain_text("refused")
         expect(row(page, victim).locator(".reason")).to_contain_text("the Raft port refuses connections")
         expect(page.locator("#problems")).to_contain_text(
-            re.compile(rf"{victim} is unreachable from n\d and n\d\.")
+            re.compile(rf"{victim} refuses connections from n\d and n\d\.")
         )
         expect(page.locator("#tolerance")).to_have_text("0")
         expect(row(page, leader).locator(".reason .note")).to_have_text("Needed for the quorum")

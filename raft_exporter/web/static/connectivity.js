@@ -67,8 +67,9 @@ export function unreachable(id, reporters) {
   const names = (...states) => others.filter(({ links }) => states.includes(links[id]?.state)).map((each) => nameOf(each.id));
   const [reached, silent, failed] = [names("connected"), names("no_answer"), names("refused", "no_connection")];
   const from = failed.length > 3 && !reached.length && !silent.length ? "all other reporting nodes" : list(failed);
+  const verb = !reached.length && names("refused").length === failed.length ? "refuses connections" : "is unreachable";
   return [
-    failed.length && `${nameOf(id)} is unreachable from ${from}${reached.length ? `, but reachable from ${list(reached)}` : ""}.`,
+    failed.length && `${nameOf(id)} ${verb} from ${from}${reached.length ? `, but reachable from ${list(reached)}` : ""}.`,
     silent.length && `${nameOf(id)} does not answer ${list(silent)}.`,
   ].filter(Boolean).join(" ");
 }
