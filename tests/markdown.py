@@ -1,4 +1,4 @@
-"""Reads the headings of a page of the docs."""
+"""Reads the anchors of a page of the docs."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 
 @cache
 def anchors(path: Path) -> set[str]:
-    """Return the anchors that GitHub creates for the headings of a page."""
-    found = set()
-    for heading in re.findall(r"^#+ (.+)$", BLOCK.sub("", path.read_text()), re.MULTILINE):
+    """Return the anchors of a page: its ``<a id>`` tags, and those that GitHub creates for its headings."""
+    text = BLOCK.sub("", path.read_text())
+    found = set(re.findall(r'<a id="([\w-]+)"></a>', text))
+    for heading in re.findall(r"^#+ (.+)$", text, re.MULTILINE):
         words = re.sub(r"\[([^]]+)\]\([^)]*\)", r"\1", heading).lower()
         found.add(re.sub(r"[^\w\- ]", "", words).replace(" ", "-"))
     return found

@@ -47,6 +47,11 @@ _COMMENT: Final = re.compile(r"^<!--.*-->$", re.MULTILINE)
 
 These lines are removed before rendering. The renderer accepts no HTML, so it would show them as text.
 """
+_ESCAPED_ANCHOR: Final = re.compile(r"&lt;a id=&quot;([\w-]+)&quot;&gt;&lt;/a&gt;")
+"""Matches ``<a id="name"></a>`` after rendering. Such an anchor keeps the links to a removed heading working.
+
+The renderer escapes all HTML, so the page restores this one tag.
+"""
 _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
     RUNBOOK_PAGE: "runbook.html"
 }
@@ -110,7 +115,7 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
         for link in (each for each in token.children or () if each.type == "link_open"):
             _redirect(link)
     title = html.escape(headings[0][1]) if headings else "Runbook"
-    body = parser.renderer.render(tokens, parser.options, {})
+    body = _ESCAPED_ANCHOR.sub(r'<a id="\1"></a>', parser.renderer.render(tokens, parser.options, {}))
     return _PAGE.format(
         title=title, body=body, status_link='<a href="../">Status page</a>' if is_served else ""
     )

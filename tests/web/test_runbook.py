@@ -55,6 +55,11 @@ def test_the_marker_of_a_sample_is_not_shown():
     assert ("sample" in page, "$ raft-exporter status" in page) == (False, True)
 
 
+def test_an_invisible_anchor_is_rendered_only_without_other_attributes():
+    assert '<p><a id="old-name"></a>Text</p>' in runbook_page('<a id="old-name"></a>Text')
+    assert "<a id" not in runbook_page('<a id="x" onclick="y"></a>')
+
+
 def test_html_in_the_text_stays_text():
     assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
 
