@@ -179,6 +179,6 @@ def explanation(plans: Sequence[SidecarPlan]) -> Iterator[str]:
         if plan.turns_on_write_probe or (plan.write_probe and plan.config_text):
             yield (
                 f"With the write probe, each sidecar sends a write to {plan.system.title} about every 5 s. "
-                "It adds one Raft entry, and changes no data. Each server then writes a few GB a day to its disk. "
-                f"{plan.system.probe_cost}"
+                "It adds one Raft entry, and changes no data. "
+                f"Each server then writes a few GB a day to its disk. {plan.system.probe_cost}"
             ).rstrip()
