@@ -250,6 +250,7 @@ class Sidecar:
             unix_time=self._wall(),
             server=server if self._node.is_on_this_host else None,
             problems=[*self.health.ledger.fired.values(), *self.health.active],
+            links=self.health.findings.links.diagnosis,
             foreign_telemetry=self._node.foreign_telemetry,
             restart_time=self.health.sidecar.restart_time,
             observer_trouble=self._observer.trouble,

@@ -314,6 +314,7 @@ class HealthChecks:
             lagging=members(FOLLOWER_LAGGING),
             full_disk=members(DISK_FULL),
             partitioned=members(PEER_UNREACHABLE),
+            cannot_connect=voter_input.own_id in self.findings.links.diagnosis.outgoing,
             raft_uses_api_certificate=self.sidecar.profile.raft_uses_api_certificate,
             not_applying=not_applying(voter_input, self._trends),
             unverified={

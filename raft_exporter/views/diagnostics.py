@@ -37,6 +37,7 @@ from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.voters.link_diagnosis import Diagnosis
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.sources.node_api.write_probe import WriteProbe
@@ -99,6 +100,7 @@ class DiagnosticsInput(Struct, frozen=True):
     server: TroubledServer | None = None
     """Where the server's log is. None if it runs on another host."""
     problems: Sequence[Problem] = ()
+    links: Diagnosis = Diagnosis()
     observer_trouble: str = ""
     """Why an observer can't connect, with the remedy."""
     restart_time: float = 0.0
@@ -365,7 +367,10 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
             text = "belongs to another cluster" if other_id == peer else f"answers as {other_id}"
             yield Check(f"Raft port of {name}", False, text, "another node has the address of this member")
             continue
-        port = _raft_port(name, member, around, state.thresholds, now)
+        if (state.node.id, peer) in around.links.failed and not member.probe_sign:
+            port = _blocked_port(state, peer, around.links)
+        else:
+            port = _raft_port(name, member, around, state.thresholds, now)
         yield _lost_address(port, member) if member is state.own and port.text == NO_ANSWER else port
         if peer == state.node.id or member.removed:
             continue
@@ -455,6 +460,19 @@ def _raft_port(
             hint = f"its pod is probably not running. If it is, {hint}"
         return Check(name, False, text.format(host=host_of(member.server.address)), hint)
     return _failed_port(name, member, around, thresholds)
+
+
+def _blocked_port(state: ClusterState, peer: str, links: Diagnosis) -> Check:
+    """Return the line of ``doctor`` for a Raft port that is open, although this host can't connect to it."""
+    name = state.name_of(peer)
+    if state.node.id in links.outgoing:
+        hint = "check this host's firewall and routes for outgoing connections"
+    elif peer in links.incoming:
+        hint = f"check the firewall on {name} for incoming connections"
+    else:
+        hint = f"check the firewalls and routes from this host to {name}"
+    text = f"{state.members[peer].server.address} is open, but this host can't connect to it"
+    return Check(f"Raft port of {name}", False, text, hint)
 
 
 def _lost_address(port: Check, own: Member) -> Check:

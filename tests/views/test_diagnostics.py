@@ -29,7 +29,7 @@ from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check, TroubledServer
 from raft_exporter.views.diagnostics import checkup
-from tests.cluster.story import examples
+from tests.cluster.story import examples, unreachable
 from tests.health.message_bus import OnABus
 from tests.health.sidecars import Sidecars
 from tests.views.states import around, table
@@ -433,3 +433,20 @@ def test_a_removed_server_whose_api_is_down_is_first_started(is_down):
     state = table("n2", "n3")
     node = checks(state, sources=("node",) * is_down, node_error="Connection refused" * is_down)["node"]
     assert (node.ok, node.hint.startswith("start it if it is stopped")) == (False, is_down)
+
+
+@pytest.mark.parametrize(
+    ("links", "hint"),
+    [
+        (["n1 n2", "n1 n3"], "check this host's firewall and routes for outgoing connections"),
+        (["n1 n2", "n3 n2"], "check the firewall on n2 for incoming connections"),
+        (["n1 n2"], "check the firewalls and routes from this host to n2"),
+    ],
+)
+def test_a_server_whose_port_is_only_blocked_is_not_called_hung(links, hint):
+    sidecars = Sidecars()
+    sidecars.blocked = {tuple(link.split()): unreachable for link in links}
+    story = sidecars.run(10)["n1"]
+    found = checkup(story.table, around(links=story.health.findings.links.diagnosis), story.now).checks
+    text = "10.0.0.2:7000 is open, but this host can't connect to it"
+    assert Check("Raft port of n2", False, text, hint) in found

@@ -33,6 +33,7 @@ from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 
+_CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
 )
@@ -353,11 +354,19 @@ class _Restart:
         if len(counting) >= needed:
             yield from self._missing_proof(counting, needed, quorum.quorum)
             return
+        if state.node.id in self.health.findings.links.diagnosis.outgoing:
+            yield f"This node {_CANT_CONNECT}. Ask the sidecar of another node."
+            return
         yield from (f"{state.name_of(other)} {text}." for other, text in doubts.items())
-        if len(counting) < quorum.quorum:
-            yield f"While {state.name_of(self.peer)} restarts, the cluster has no quorum."
+        # A voter that is in doubt can still work, for example if one of its links fails in one direction.
+        voters, during = self.verdict.voters, f"While {state.name_of(self.peer)} restarts"
+        possible = sum(other in counting or voters[other].takes_part for other in self._others)
+        if len(counting) >= quorum.quorum:
+            yield f"{during}, one more failure stops writes."
+        elif possible >= quorum.quorum:
+            yield f"{during}, the cluster may lose its quorum."
         else:
-            yield f"While {state.name_of(self.peer)} restarts, one more failure stops writes."
+            yield f"{during}, the cluster has no quorum."
 
     def _missing_proof(self, counting: Sequence[str], needed: int, quorum: int) -> Iterator[str]:
         """Yield a reason if the sidecar lacks proof that the other voters can work without ``peer``.
@@ -438,14 +447,16 @@ class _Restart:
         The text completes a sentence that begins with that voter's name.
         """
         voters, member = self.verdict.voters, self.state.members[other]
-        evidence = member.evidence
+        evidence, at_fault = member.evidence, self.health.findings.links.diagnosis.outgoing
+        if other in at_fault:
+            return _CANT_CONNECT
         if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
             return voters[other].why
         if evidence.unanswered or evidence.refusals:
             return "has not answered the last probe"
         if evidence.portless and member.has_silent_sidecar:
             return "has no port to probe, and its sidecar does not answer"
-        remaining = self.verdict.vote.cannot_connect(other) - {self.peer}
+        remaining = self.verdict.vote.cannot_connect(other) - {self.peer, *at_fault}
         cut_off = {voter for voter in remaining if voters[voter].takes_part}
         return f"is unreachable from {self.state.names_of(cut_off)}" if cut_off else ""
 

@@ -286,7 +286,7 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
     """Return the sentences that name a problem's members and cause, without details or effect on writes."""
     check = problem.check
     if problem.missing:
-        return f"{problem.missing} {check.summary}"
+        return f"{problem.missing} {check.summary}" if check.subject is Subject.CLUSTER else problem.missing
     if problem.members and check.subject is Subject.CLUSTER and not (problem.cause or problem.own):
         return about.text(f"{{member}} {{is}} unavailable. {check.summary}")
     return check.text(problem.cause, about)

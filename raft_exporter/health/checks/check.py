@@ -249,9 +249,12 @@ class Finding(NamedTuple):
     members: Sequence[str] = ()
     """For a check of the whole cluster: the members that cause the problem, such as the missing voters."""
     missing: str = ""
-    """Sentences that say why each of the ``members`` is missing. They replace the summary of the cause."""
+    """Sentences that say why the ``members`` are missing, or which links fail.
+
+    They replace the summary of the cause.
+    """
     mixed_step: str = ""
-    """The advice on what to do first if the ``members`` have different causes.
+    """The advice on what to do first if the ``members`` have different causes, or if links fail.
 
     This advice replaces the advice of the cause or the check.
     """

@@ -26,7 +26,7 @@ _LOOPBACK: Final = Cause(
     "place. Then remove it from the cluster, set its real address, and let it rejoin with an empty one.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
-_ONE_WAY: Final = Cause(
+ONE_WAY: Final = Cause(
     "one_way",
     "Check the firewalls and routes to the Raft port of {member}. raft-exporter doctor fails on the host "
     "that can't connect.",
@@ -86,7 +86,23 @@ NOT_IN_GOSSIP: Final = Cause(
     "The leader {member} is absent from the gossip of other servers.",
     restart_helps=False,
 )
-CAUSES: Final = (_LOOPBACK, _ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING, NOT_IN_GOSSIP)
+BLOCKED: Final = Cause(
+    "blocked_links",
+    "Find the failed links with raft-exporter status --details. Then check the firewalls for the Raft port.",
+    "Some servers can't connect to the Raft port of others.",
+)
+"""The cause of a page that failed links explain. ``failed_links.py`` writes its precise texts.
+
+The texts here are for a sidecar that knows the problem only from a report.
+"""
+CANT_CONNECT: Final = Cause(
+    "cant_connect",
+    "On {member}, check the firewall and the routes for outgoing connections to the Raft port.",
+    "{member} can't connect to the Raft port of any other server.",
+)
+SYMPTOMS: Final = (ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING)
+"""The causes that only say that connections fail, and not where."""
+CAUSES: Final = (_LOOPBACK, *SYMPTOMS, NOT_IN_GOSSIP, CANT_CONNECT)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
     sign: causes.BY_SIGN[sign] for sign in signs_of(Failure.CONNECTIONS)
 }
@@ -278,7 +294,7 @@ def _failed_connections(inputs: CheckInput) -> Iterator[Finding]:
 def _one_way(inputs: CheckInput, peer: str) -> Finding:
     own = inputs.name(inputs.state.node.id or "")
     return Finding(
-        peer=peer, cause=causes.observed(inputs, peer) or _ONE_WAY, detail=f"Connections from {own} fail."
+        peer=peer, cause=causes.observed(inputs, peer) or ONE_WAY, detail=f"Connections from {own} fail."
     )
 
 

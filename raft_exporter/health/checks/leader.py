@@ -180,6 +180,7 @@ NO_LEADER: Final = HealthCheck(
         SHORT_LIVED,
         RECURRING,
         causes.DISK_WAS_FULL,
+        connections.BLOCKED,
     ),
     detection=CheckDetection(needs=(LEADER,)),
     meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True),

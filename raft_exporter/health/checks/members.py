@@ -134,7 +134,7 @@ PEER_OFFLINE: Final = HealthCheck(
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start it with its old data. "
     "Add a server with an empty data directory instead.",
-    causes=causes.OFFLINE,
+    causes=(*causes.OFFLINE, connections.ONE_WAY),
     meaning=CheckMeaning(
         lowers_tolerance=True, caused_by_restart=True, ends_start_wait=True, member_is_out=True
     ),
@@ -345,7 +345,7 @@ PEER_UNREACHABLE: Final = HealthCheck(
     severity=Severity.WARNING,
     raise_after=after(5.5),
     summary="{member} is running, but not all nodes can reach it.",
-    solved="Not all nodes could reach {member}.",
+    solved="Connections to or from {member} failed.",
     step="Find the broken link with raft-exporter status --details. Then check the routes and firewalls on "
     "the way to {member}.",
     condition=_peer_unreachable,

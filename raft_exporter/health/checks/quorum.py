@@ -16,7 +16,7 @@ from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
-from raft_exporter.health.checks import causes
+from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     NO_WRITES,
     Cause,
@@ -60,7 +60,7 @@ apply if another missing voter has one of these causes. See :func:`_common`.
 """
 
 
-def _missing(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
+def missing_sentences(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str]]) -> str:
     """Return a sentence for each cause of missing voters."""
     explained = (inputs.about(*peers).text(cause.summary) for cause, peers in found.items() if cause)
     others = (f"{inputs.name(peer)} {inputs.voters[peer].why}." for peer in found.get(None, ()))
@@ -114,7 +114,7 @@ _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
 }
 """For each cause of a missing voter, its variant with the advice that fits ``quorum_lost``."""
-_SHORT_STEPS: Final[dict[Cause | None, str]] = {
+SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
     causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
@@ -153,7 +153,7 @@ def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in lost.values())
         found = causes.why_lost(inputs, lost)
         yield Finding(
-            missing=_missing(inputs, found),
+            missing=missing_sentences(inputs, found),
             extra_wait=_time_to_catch_up(inputs) if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
             detail=causes.details(inputs, lost),
@@ -167,9 +167,9 @@ def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str
 
     The text is empty if they all have the same cause, or if a cause has no short instruction.
     """
-    if len(found) < 2 or not found.keys() <= _SHORT_STEPS.keys():
+    if len(found) < 2 or not found.keys() <= SHORT_STEPS.keys():
         return ""
-    steps = (inputs.about(*found[cause]).step(step) for cause, step in _SHORT_STEPS.items() if cause in found)
+    steps = (inputs.about(*found[cause]).step(step) for cause, step in SHORT_STEPS.items() if cause in found)
     return " ".join((*steps, inputs.about(*chain(*found.values())).text(LAST_RESORT)))
 
 
@@ -228,7 +228,7 @@ QUORUM_LOST: Final = HealthCheck(
     condition=_quorum_lost,
     effect=NO_WRITES,
     show_pending=True,
-    causes=tuple(dict.fromkeys(_WITHOUT_QUORUM.values())),
+    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), connections.BLOCKED),
     meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
         # Sidecars that start during the repair can find further problems for a moment. This page keeps firing
@@ -375,7 +375,7 @@ def _missing_voters(inputs: CheckInput, missing: Mapping[str, Absence], beyond_t
     waits = sorted((_time_to_return(inputs, *each) for each in missing.items()), reverse=True)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
-        missing=_missing(inputs, by_cause),
+        missing=missing_sentences(inputs, by_cause),
         since=inputs.now - thresholds.join_grace if repeats else None,
         abandoned=any(inputs.state.members[peer].abandoned for peer in missing),
         extra_wait=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
@@ -454,7 +454,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
-    causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED),
+    causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED, connections.BLOCKED),
     meaning=CheckMeaning(
         restart=Restart.NO_OTHER, caused_by_restart=True, about_voters=True, ends_start_wait=True
     ),

@@ -10,15 +10,21 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
+from raft_exporter.health.checks.connections import CANT_CONNECT, ONE_WAY
+from raft_exporter.health.checks.failed_links import FailedLinks
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.members import PEER_UNREACHABLE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.voters.link_diagnosis import LinkWatch
 from raft_exporter.health.voters.standing import Absence
 
 _START: Final = 60.0
@@ -57,6 +63,7 @@ class Findings:
         self.cant_tell = CantTell()
         self.absent: dict[str, Absence] = {}
         """The voters that are missing."""
+        self.links = LinkWatch()
         self.has_started = False
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
@@ -70,6 +77,8 @@ class Findings:
         self._found: set[Key] = set()
         """The problems that have fired at this sidecar, until there is evidence that they have ended."""
         self._debounce = CauseDebounce()
+        self._link_texts = "", ""
+        """The title and the step of a ticket about the links that fail."""
 
     def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
@@ -77,6 +86,7 @@ class Findings:
         ``open_problems`` are the problems that are not known to have ended, whichever sidecar has found them.
         """
         state, self.cant_tell.errors = inputs.state, {}
+        self.links.update(state, inputs.voter_input)
         improved = self._add_true_conditions(inputs)
         self._drop_false_conditions(inputs)
         self.has_started |= inputs.now - state.started_at >= _START or _has_run(state)
@@ -95,6 +105,18 @@ class Findings:
         self.cant_tell.update(inputs, waiting, silent, has_started=self.has_started)
         self.absent = inputs.absent
 
+    def with_diagnosis(self, problem: Problem) -> Problem:
+        """Return a ticket about failed links with this sidecar's diagnosis. Other problems stay unchanged.
+
+        Only the sidecar at the start of a link finds the problem, and its report has no text. The other
+        sidecars have the same diagnosis, so all of them show the same title.
+        """
+        is_of_link = any(problem.peer in link for link in self.links.diagnosis.failed)
+        if problem.own or not is_of_link or problem.cause not in {ONE_WAY, CANT_CONNECT}:
+            return problem
+        what, step = self._link_texts
+        return replace(problem, missing=what, mixed_step=step)
+
     def _run_checks(self, inputs: CheckInput) -> Iterator[tuple[Key, Finding]]:
         """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
 
@@ -102,11 +124,15 @@ class Findings:
         cluster. It then runs only the checks of its own node, and ``two_clusters``.
         """
         judges_cluster = inputs.state.speaks_for_cluster and not inputs.is_never_initialized
+        ticket = self.firing.get((PEER_UNREACHABLE.name, inputs.state.node.id or ""))
+        is_known = ticket is not None and ticket.present.cause is CANT_CONNECT
+        links = FailedLinks(inputs, self.links.diagnosis, is_known)
+        self._link_texts = links.ticket_texts() if links.diagnosis.failed else ("", "")
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
             if judges_cluster or is_about_node or check is TWO_CLUSTERS:
                 try:
-                    for finding in check.condition(inputs):
+                    for finding in links.explained(check, [*check.condition(inputs)]):
                         peer = (inputs.state.node.id or "") if is_about_node else finding.peer
                         yield (check.name, peer), finding
                 except Exception as error:

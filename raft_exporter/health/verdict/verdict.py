@@ -136,7 +136,8 @@ def judge(
     4. Decide whether there is a leader, and whether writes work.
     """
     voters, now, voter_input = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
-    agreed = [*map(ledger.completed, vote.problems(findings.pending | findings.firing, voters))]
+    counted = vote.problems(findings.pending | findings.firing, voters)
+    agreed = [findings.with_diagnosis(ledger.completed(problem)) for problem in counted]
     quorum, alone = quorum_of(voter_input, voters), _is_alone(vote, agreed)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         voters, alone = _without_unproven_losses(vote, voters), True

@@ -73,7 +73,11 @@ def failed_connections(voter_input: VoterInput) -> dict[str, dict[str, float | N
     for reporter, received in voter_input.reports.items():
         contacts = {peer: contact for peer, contact in received.members.items() if peer != reporter}
         if not all(contact.never_connected for contact in contacts.values()):
-            found[reporter] = {peer: contact.unconnected for peer, contact in contacts.items()}
+            # A report has a row for each member to which its sidecar fails to connect. It can lack the row of
+            # a member whose port accepts the connections, but answers only other servers.
+            found[reporter] = dict.fromkeys(voter_input.members.keys() - {reporter}) | {
+                peer: contact.unconnected for peer, contact in contacts.items()
+            }
     others = {peer: member for peer, member in voter_input.members.items() if member is not voter_input.own}
     if not all(member.never_connected for member in others.values()):
         found[voter_input.own_id or ""] = {

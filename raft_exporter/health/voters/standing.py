@@ -89,7 +89,9 @@ class MemberFaults(Struct, frozen=True):
     without_entries: Collection[str] = ()
     full_disk: Collection[str] = ()
     partitioned: Collection[str] = ()
-    """The members that another node can't reach."""
+    """The members that another node can't reach, or that can't connect to the others."""
+    cannot_connect: bool = False
+    """Whether this node can connect to no other running member. Its failed probes then blame none of them."""
     raft_uses_api_certificate: bool = False
     """Whether Raft uses the same certificate as the API.
 
@@ -110,6 +112,7 @@ UNKNOWN_LOG: Final = Voter(Standing.UNKNOWN, "has a log that the sidecar can't s
 UNPROVEN: Final = Voter(Standing.UNKNOWN, "may be down, or cut off from this node")
 UNLISTED: Final = Voter(Standing.LOST, "is not in its own Raft configuration", Absence.FAILED)
 _UNREACHABLE: Final = Voter(Standing.AT_RISK, "works, but this node can't connect to it", takes_part=True)
+_ASYMMETRIC: Final = Voter(Standing.AT_RISK, "is reachable from only some nodes", takes_part=True)
 _NOT_FOLLOWING: Final = Voter(Standing.AT_RISK, "has no contact with the leader", Absence.NOT_FOLLOWING)
 _NOT_CAUGHT_UP: Final = "is back, but has not caught up yet"
 
@@ -193,6 +196,9 @@ def _voter(voter_input: VoterInput, member: Member, log: LogHistory, faults: Mem
         voter = _doubt(voter_input, member, log, faults)
     else:
         voter = _unless_refuted(failure, voter_input, member, log)
+    if faults.cannot_connect and voter in {_UNREACHABLE, _ASYMMETRIC} and member is not voter_input.own:
+        # The voter works. The sidecars that can connect to it decide whether it counts.
+        voter = UNKNOWN_LOG
     looks_well = voter in {_COUNTS, UNKNOWN_LOG}
     keeps_crashing = member.is_flapping(voter_input.now) and not is_rolling_restart(voter_input, member)
     if keeps_crashing and looks_well:
@@ -270,15 +276,11 @@ def _doubt(voter_input: VoterInput, member: Member, log: LogHistory, faults: Mem
     if detected is State.ASYMMETRIC:
         # The member is at risk, because a connection to it is broken. If the leader fails, the two ends of
         # that connection can't vote for each other.
-        return Voter(
-            Standing.AT_RISK,
-            "is reachable from only some nodes",
-            takes_part=participation.leader_reaches(voter_input, peer),
-        )
+        return replace(_ASYMMETRIC, takes_part=participation.leader_reaches(voter_input, peer))
     if peer in faults.not_applying:
         return Voter(Standing.AT_RISK, "is not applying log entries", takes_part=True)
     if peer in faults.partitioned:
-        return Voter(Standing.AT_RISK, "is unreachable from another node", takes_part=True)
+        return Voter(Standing.AT_RISK, "is at one end of a failed link", takes_part=True)
     if peer in faults.unverified:
         return Voter(Standing.AT_RISK, "has a problem that is unverified", takes_part=True)
     if (behind := log.behind.get(peer) or 0.0) > CAUGHT_UP:

@@ -129,7 +129,7 @@ def test_a_restart_is_no_problem(story):
         (
             [leading(), probe("n2"), unreachable("n3"), reaches("n2", "n3")],
             (16.0, "peer_unreachable n3"),
-            ("n3 is running", "reach"),
+            ("n1 can't connect", "Raft port of n3"),
         ),
         (
             [leading(), unreachable("n2"), unreachable("n3")],

@@ -97,8 +97,7 @@ def test_a_one_way_link_has_one_title_and_its_notification_names_both_ends():
     sidecars.run(30)
     assert len({alert(sidecars, node, "peer_unreachable").title for node in ALL}) == 1
     (sent,) = (each for verdict in sidecars.verdicts() for each in verdict.notifications)
-    assert "n3" in sent.title
-    assert "n2" in sent.text
+    assert sent.title == "n2 can't connect to the Raft port of n3."
 
 
 def test_a_sidecar_with_too_few_reports_says_that_it_can_not_tell():

@@ -156,7 +156,7 @@ def test_the_leader_is_not_restarted_while_its_followers_can_not_reach_each_othe
     story = healthy()
     story.run(10.0, leading(), *ANSWERS, report("n2", checks=(("peer_unreachable", "n3"),)))
     assert story.verdict().quorum.failure_tolerance == 0
-    assert advice(story, "n1").reasons[0] == "n3 is unreachable from another node."
+    assert advice(story, "n1").reasons[0] == "n3 is at one end of a failed link."
 
 
 def test_two_stalled_followers_need_a_repair_and_no_recovery():

@@ -1,0 +1,156 @@
+"""Which hosts are at fault if some servers run, but can't connect to each other's Raft port.
+
+A failed link has two ends, and the fault can be at either of them. The diagnosis is the explanation with the
+fewest faulty hosts. If n1 can connect to neither n2 nor n3, then n1 is at fault, and n2 and n3 are well. If
+only the link from n1 to n2 fails, both ends explain it, so the diagnosis has that link, and no host.
+
+``checks/failed_links.py`` puts the diagnosis into the notifications.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Set
+from typing import NamedTuple, TypeAlias
+
+from msgspec import Struct
+
+from raft_exporter.cluster.links import LinkState, ObservedLink, observed_links
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.voters.participation import may_be_blocked_here
+from raft_exporter.health.voters.voter_input import VoterInput
+
+_Observed: TypeAlias = Mapping[str, Mapping[str, ObservedLink]]
+
+
+class Link(NamedTuple):
+    """The connections that the member ``source`` opens to the Raft port of the member ``target``."""
+
+    source: str
+    target: str
+
+
+class Diagnosis(Struct, frozen=True):
+    """The links that fail between the members that are ``running``, and the hosts that explain them."""
+
+    running: Set[str] = frozenset()
+    failed: Set[Link] = frozenset()
+    outgoing: Set[str] = frozenset()
+    """The hosts at fault that can connect to no other running member."""
+    incoming: Set[str] = frozenset()
+    """The hosts at fault to which no other running member can connect."""
+    unexplained: Set[Link] = frozenset()
+    """The failed links that ``outgoing`` and ``incoming`` do not describe."""
+
+    @property
+    def hosts(self) -> Set[str]:
+        """The hosts that are at fault."""
+        return self.outgoing | self.incoming
+
+    @property
+    def suspects(self) -> Set[str]:
+        """The hosts on which to look for the fault.
+
+        Besides ``hosts``, these are the ends that all remaining links share, or else all of their ends. For
+        example, only n2 and n3 of five voters can't connect to n1. The suspect is then n1.
+        """
+        ends = [set(link) for link in self.unexplained if self.hosts.isdisjoint(link)]
+        all_ends = {end for link in ends for end in link}
+        return self.hosts | (all_ends.intersection(*ends) or all_ends)
+
+
+def diagnosis_of(running: Set[str], failed: Set[Link]) -> Diagnosis:
+    """Return the explanation with the fewest faulty hosts for the ``failed`` links.
+
+    A host can explain its links if all of them fail in one direction, and there are at least two. It is at
+    fault if no other host can explain one of these links. For example, n1 and n2 accept no connections. Then
+    n3 can connect to no other member either, but n1 and n2 already explain that.
+    """
+
+    def with_all_links(end: str) -> set[str]:
+        ends = [getattr(link, end) for link in failed]
+        return {peer for peer in running if ends.count(peer) == len(running) - 1 > 1}
+
+    sources, targets = with_all_links("source"), with_all_links("target")
+    explanations = {link: ({link.source} & sources) | ({link.target} & targets) for link in failed}
+    hosts = {peer for peers in explanations.values() if len(peers) == 1 for peer in peers}
+    unexplained = {link for link, peers in explanations.items() if hosts.isdisjoint(peers)}
+    return Diagnosis(running, failed, sources & hosts, targets & hosts, unexplained)
+
+
+class LinkWatch:
+    """Tells a failed link from a member that has just stopped or started.
+
+    The sidecars notice such a change at different moments. So for a few seconds, one of them connects to the
+    member, and another one does not. A link counts as failed only if that has lasted for twice
+    ``suspect_after``, which is 4 s by default.
+    """
+
+    def __init__(self) -> None:
+        self.diagnosis = Diagnosis()
+        self._running_since: dict[str, float] = {}
+
+    def update(self, state: ClusterState, voter_input: VoterInput) -> None:
+        """Renew ``diagnosis`` from what this sidecar and the recent reports show."""
+        if not _any_link_fails(voter_input):
+            self.diagnosis, self._running_since = Diagnosis(), {}
+            return
+        observed, limits = recent_links(state, voter_input.now), voter_input.thresholds
+        running_at = last_connections(observed) | _blocked_here(voter_input)
+        self._running_since = {peer: self._running_since.get(peer, at) for peer, at in running_at.items()}
+
+        def has_lasted(link: ObservedLink, target: str) -> bool:
+            since = max(link.at - link.seconds, self._running_since[target])
+            return min(link.at, running_at[target]) - since >= 2 * limits.suspect_after
+
+        failed = {
+            Link(source, target)
+            for source in running_at.keys() & observed.keys()
+            for target, link in observed[source].items()
+            if link.cannot_connect and target in running_at and has_lasted(link, target)
+            if _has_ever_connected(source, observed[source])
+        }
+        self.diagnosis = diagnosis_of(running_at.keys(), failed)
+
+
+def recent_links(state: ClusterState, now: float) -> _Observed:
+    """Return what the sidecars have observed on their links, without reports older than ``gone_after``."""
+    return {
+        source: links
+        for source, links in observed_links(state, now).items()
+        if all(now - link.at < state.thresholds.gone_after for link in links.values())
+    }
+
+
+def last_connections(observed: _Observed) -> dict[str, float]:
+    """Return when any sidecar last connected to each member, which proves that its Raft port is open.
+
+    A member is left out if its own sidecar can't connect to it, because the fault is then not in a link.
+    """
+    found: dict[str, float] = {}
+    for links in observed.values():
+        for target, link in links.items():
+            own = observed.get(target, {}).get(target)
+            if link.state is LinkState.CONNECTED and not (own and own.cannot_connect):
+                found[target] = max(link.at, found.get(target, link.at))
+    return found
+
+
+def _any_link_fails(voter_input: VoterInput) -> bool:
+    """Return whether any sidecar fails to connect. This quick test saves a healthy cluster the diagnosis."""
+    limits, now = voter_input.thresholds, voter_input.now
+    reported = (each for received in voter_input.reports.values() for each in received.members.values())
+    return any(each.unconnected is not None for each in reported) or any(
+        member.unconnected_for(limits, now) is not None for member in voter_input.members.values()
+    )
+
+
+def _blocked_here(voter_input: VoterInput) -> dict[str, float]:
+    """Return the members that count as running because this host's firewall also keeps all reports away."""
+    members = voter_input.members
+    hidden = [peer for peer, member in members.items() if may_be_blocked_here(voter_input, member)]
+    return dict.fromkeys([*hidden, voter_input.leader.id or ""] if hidden else (), voter_input.now)
+
+
+def _has_ever_connected(source: str, links: Mapping[str, ObservedLink]) -> bool:
+    """Return whether a sidecar has ever connected to another host. If not, only it may be blocked."""
+    return not all(link.never_connected for target, link in links.items() if target != source)

@@ -1,0 +1,207 @@
+"""Failed links get one diagnosis: the fewest faulty hosts, the direction and the port. n1 leads at first."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
+from raft_exporter.health.voters.link_diagnosis import Link, diagnosis_of
+from tests.cluster.story import refused, unreachable
+from tests.health.sidecars import Sidecars
+
+CANT_CONNECT = "n2 can't connect to the Raft port of any other server."
+
+
+def notifications(sidecars, node):
+    """Return the title and the step of each notification. A page inhibits the tickets."""
+    problems = [each for each in sidecars[node].verdict().problems if each.notifies]
+    return [(each.title, each.step) for each in [each for each in problems if each.pages] or problems]
+
+
+def blocked(*hosts, ways, size=3, result=unreachable, dead=(), leader="n1", reports=False):
+    sidecars = Sidecars(size, writes=True)
+    for host in hosts:
+        sidecars.block(host, result, ways=ways, reports=reports)
+    sidecars.dead, sidecars.leader = set(dead), leader
+    return sidecars.run(45)
+
+
+@pytest.mark.parametrize(
+    ("running", "failed", "outgoing", "incoming", "unexplained"),
+    [
+        ("123", "12 13", "1", "", ""),
+        ("123", "21 31", "", "1", ""),
+        ("123", "12 13 21 31", "1", "1", ""),
+        ("123", "12", "", "", "12"),
+        ("12", "12", "", "", "12"),
+        ("123", "21 31 12 32", "", "12", ""),
+        ("123", "12 13 21 23", "12", "", ""),
+        ("123", "12 13 21 23 31 32", "", "", "12 13 21 23 31 32"),
+        ("12345", "12 13", "", "", "12 13"),
+        ("12345", "12 13 14 15 34", "1", "", "34"),
+    ],
+)
+def test_the_diagnosis_has_the_fewest_faulty_hosts(running, failed, outgoing, incoming, unexplained):
+    found = diagnosis_of(set(running), {Link(*each) for each in failed.split()})
+    assert (found.outgoing, found.incoming) == (set(outgoing), set(incoming))
+    assert found.unexplained == {Link(*each) for each in unexplained.split()}
+
+
+@pytest.mark.parametrize("result", [unreachable, refused])
+def test_a_host_that_cannot_connect_gets_one_ticket(result):
+    sidecars = blocked("n2", ways=["out"], result=result)
+    assert sidecars.answers() == {("n1", True, "peer_unreachable n2")}
+    assert notifications(sidecars, "n2") == [
+        (
+            f"{CANT_CONNECT} Requests through n2 may fail.",
+            "On n2 (10.0.0.2), check the firewall and the routes for outgoing connections to port 7000. "
+            "Until then, send clients to the other servers.",
+        )
+    ]
+    assert notifications(sidecars, "n3") == notifications(sidecars, "n2")
+
+
+def test_a_host_that_cannot_fetch_reports_either_blames_itself():
+    sidecars = blocked("n2", ways=["out"], reports=True)
+    assert {each.key for each in sidecars["n1"].verdict().problems} == {("peer_unreachable", "n2")}
+
+
+def test_the_link_that_recovers_last_opens_no_ticket_about_its_target():
+    sidecars = blocked("n2", ways=["out"])
+    del sidecars.blocked["n2", "n1"]
+    assert sidecars.run(3).answers() == {("n1", True, "peer_unreachable n2")}
+    assert notifications(sidecars, "n2")[0][0] == "n2 can't connect to the Raft port of n3."
+    sidecars.blocked.clear()
+    assert sidecars.run(10).answers() == {("n1", True)}
+
+
+def test_a_report_without_a_row_for_a_member_shows_no_failed_link():
+    """With TLS, a sidecar has no row for a member that accepts its probes, but whose API hangs."""
+
+    def without_n2(report):
+        rows = tuple(row for row in report.members if (report.reporter, row.peer) != ("n3", "n2"))
+        return replace(report, members=rows)
+
+    sidecars = Sidecars(writes=True)
+    sidecars.rewrite = without_n2
+    sidecars.block("n2", unreachable, ways=["out"])
+    assert sidecars.run(45).answers() == {("n1", True, "peer_unreachable n2")}
+
+
+def test_only_the_host_that_cannot_connect_may_restart():
+    sidecars = blocked("n2", ways=["out"])
+    assert sidecars.released() == {"n2"}
+    assert sidecars.advice("n3", "n1").reasons == (
+        CANT_CONNECT,
+        "While n1 restarts, the cluster may lose its quorum.",
+    )
+    assert sidecars.advice("n2", "n2").reasons == (
+        "This node can't connect to the Raft port of any other server. Ask the sidecar of another node.",
+    )
+
+
+def test_the_step_names_the_one_host_that_all_failed_links_share():
+    sidecars = Sidecars(5, writes=True)
+    sidecars.blocked = dict.fromkeys([("n2", "n4"), ("n3", "n4")], unreachable)
+    assert notifications(sidecars.run(30), "n2") == [
+        (
+            "n2 and n3 can't connect to the Raft port of n4.",
+            "On n4 (10.0.0.4), check the firewall for incoming connections to port 7000.",
+        )
+    ]
+
+
+def test_a_single_link_is_named_by_both_ends():
+    sidecars = Sidecars(writes=True)
+    sidecars.blocked["n2", "n3"] = unreachable
+    assert notifications(sidecars.run(45), "n2") == [
+        (
+            "n2 can't connect to the Raft port of n3.",
+            "Check the firewalls and routes between n2 (10.0.0.2) and n3 (10.0.0.3), for connections to port "
+            "7000.",
+        )
+    ]
+
+
+@pytest.mark.parametrize(
+    ("hosts", "options", "title", "step"),
+    [
+        (
+            ["n2"],
+            {"ways": ["in"]},
+            "One more failure stops writes. No other server can connect to the Raft port of n2.",
+            "On n2 (10.0.0.2), check the firewall for incoming connections to port 7000. Do not restart any",
+        ),
+        (
+            ["n2"],
+            {"ways": ["in", "out"], "result": refused},
+            "One more failure stops writes. n2 is cut off on the Raft port, in both directions.",
+            "On n2 (10.0.0.2), check the firewall for incoming and outgoing connections to port 7000.",
+        ),
+        (
+            ["n1", "n2"],
+            {"ways": ["in"]},
+            "Writes are blocked. No other server can connect to the Raft port of n1 and n2.",
+            "On n1 (10.0.0.1) and n2 (10.0.0.2), check the firewall for incoming connections to port 7000.",
+        ),
+        (
+            ["n2", "n3"],
+            {"ways": ["out"]},
+            "Writes are blocked. n2 and n3 can't connect to the Raft port of any other server.",
+            "On n2 (10.0.0.2) and n3 (10.0.0.3), check the firewall and the routes for outgoing connections",
+        ),
+        (
+            ["n1"],
+            {"ways": ["in"]},
+            "Writes are blocked. Most servers can't connect to the Raft port of the leader n1.",
+            "Open the firewalls for the Raft port of n1",
+        ),
+        (
+            ["n1", "n2"],
+            {"ways": ["in", "out"], "leader": ""},
+            "No writes are possible. No server can connect to the Raft port of another one. The cluster has",
+            "Check the firewalls and routes between n1 (10.0.0.1), n2 (10.0.0.2) and n3 (10.0.0.3), for",
+        ),
+        (
+            ["n1"],
+            {"ways": ["in", "out"], "leader": "", "dead": ["n2"]},
+            "No writes are possible. n2 is down. n1 and n3 can't connect to each other's Raft port.",
+            "Check the firewalls and routes between n1 (10.0.0.1) and n3 (10.0.0.3), for connections to port",
+        ),
+        (
+            ["n1", "n2"],
+            {"ways": ["in", "out"], "leader": "", "dead": ["n4"], "size": 5},
+            "No writes are possible. n4 is down. n1 and n2 are cut off on the Raft port, in both directions.",
+            "Writes resume when n4 is back. Check the service on n4 (10.0.0.4).",
+        ),
+    ],
+)
+def test_the_page_names_the_hosts_the_direction_and_the_port(hosts, options, title, step):
+    found = notifications(blocked(*hosts, **options), "n3")[0]  # it inhibits the other pages
+    assert (found[0][: len(title)], found[1][: len(step)]) == (title, step)
+
+
+def test_a_member_that_stops_or_starts_is_no_failed_link():
+    sidecars = Sidecars(writes=True)
+    sidecars.dead = {"n2"}
+    assert not any(sidecars.run(0.5)["n1"].health.findings.links.diagnosis.failed for _ in range(20))
+    sidecars.dead, sidecars.blocked["n1", "n2"] = set(), refused  # n1's next probe is late
+    assert not any(sidecars.run(0.5)["n1"].health.findings.links.diagnosis.failed for _ in range(6))
+    assert sidecars.run(3)["n1"].health.findings.links.diagnosis.failed == {("n1", "n2")}
+
+
+def test_an_observed_cause_comes_before_the_diagnosis():
+    def unresolved(peer):
+        return ProbeResult(peer, ProbeKind.RAFT, Outcome.TIMEOUT, sign=Sign.UNRESOLVED)
+
+    ((title, _),) = notifications(blocked("n2", ways=["in"], result=unresolved), "n3")
+    assert "resolve" in title
+
+
+@pytest.mark.parametrize(
+    ("target", "cause"), [("n3", "n2 can't connect to the Raft port of n3. "), ("n4", "")]
+)
+def test_the_page_about_a_missing_leader_names_only_the_links_between_voters(target, cause):
+    sidecars = Sidecars(non_voters=1)
+    sidecars.blocked["n2", target], sidecars.leader = unreachable, ""
+    title, _ = notifications(sidecars.run(30), "n2")[0]
+    assert title == f"No writes are possible. {cause}The cluster has no leader."
