@@ -79,11 +79,11 @@ def network(exam):
 def heavy_load(exam):
     """For a minute, many clients write to disks that take 40 ms for each fsync."""
     disks = together(*(slow_disk(each, 0.04) for each in exam.cluster.servers))
-    with _slowed(exam, "a minute of heavy load") as began, disks:
-        with importing(exam.cluster.leader(), clients=64, size=2000, pause=0):
-            time.sleep(55)
-            exam.command(exam.follower(), "status")
-            time.sleep(max(began + 60 - time.time(), 0))
+    with _slowed(exam, "a minute of heavy load") as began:
+        with disks, importing(exam.cluster.leader(), clients=64, size=2000, pause=0):
+            time.sleep(60)
+            latency = exam.health(exam.follower()).get("write_latency_seconds")
+        exam.say(f"the load ends after {time.time() - began:.0f} s. The latency was {latency} s")
     time.sleep(judge.ALERT_DELAY)
     if sent := _sent(exam, began):
         exam.complain(f"expected no notification, got {sent[0]}")
