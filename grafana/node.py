@@ -126,13 +126,15 @@ def _nodes() -> Built:
             "sealed": "Seal",
             "version": "Version",
         },
-        widths={"Node": tables.NAME_WIDTH, "Seal": 85, "Version": 90},
+        widths={"Seal": 85, "Version": 90},
         first=("Node", "Cluster", "Namespace", "Sidecar", "State", "Seal"),
         keys=by_sidecar(promql.TARGETS),
         sort_by="Sidecar",
         then_by=("State", "Node"),
         descending=("State",),
     )
+    # With a fixed width for the names, the table would not fit into 1280 pixels beside Grafana's menu.
+    tables.at_least(table, "Node", 120)
     tables.at_least(table, "Cluster", 110)
     return tables.unlabelled(tables.coloured(table, "Seal", states.sealed()))
 

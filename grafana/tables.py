@@ -22,8 +22,8 @@ from grafana.states import DASH, nan, plain
 NAME_WIDTH: Final = 215
 """Pixels for a name of 25 characters."""
 
-HEIGHT: Final = 6
-"""Of a table with a row for each member. It has room for four, and scrolls if there are more."""
+HEIGHT: Final = 7
+"""Of a table with a row for each member. It has room for five, and scrolls if there are more."""
 DATE: Final = "dateTimeAsIsoNoDateIfToday"
 
 

@@ -25,8 +25,8 @@ PICTURES: Final = {
     "dashboard-cluster": Picture("raft-cluster", 674, lambda moments: moments.power_cut),
     "dashboard-cluster-outage": Picture("raft-cluster", 674, lambda moments: moments.start),
     "dashboard-fleet": Picture("raft-fleet", 600, lambda moments: moments.start),
-    "dashboard-node": Picture("raft-node", 560, lambda moments: moments.start),
-    "dashboard-exporter": Picture("raft-exporter", 636, lambda moments: moments.start),
+    "dashboard-node": Picture("raft-node", 598, lambda moments: moments.start),
+    "dashboard-exporter": Picture("raft-exporter", 674, lambda moments: moments.start),
 }
 """By name. Each height ends below a panel or a row."""
 _WIDTH: Final = 1280

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 import yaml
 
 from grafana.problems import OF_PROMETHEUS
@@ -10,6 +11,8 @@ from tests.grafana.queries import ROOT, load, names, panels
 WIDTH = 24
 FIRST_SCREEN = 16
 """Rows of 38 pixels that fit into a window of 1280 x 800, below Grafana's bars and the variables."""
+FIVE_ROWS = 7
+"""The height at which Grafana 12.2 shows a table's title, its headings and five rows."""
 
 
 def headings():
@@ -86,6 +89,22 @@ def test_panels_do_not_overlap(dashboard):
             for y in range(place["y"], place["y"] + place["h"]):
                 assert (x, y) not in taken, f"{panel['title']} overlaps {taken.get((x, y))}"
                 taken[x, y] = panel["title"]
+
+
+@pytest.mark.parametrize(
+    ("uid", "titles"),
+    [
+        (
+            "raft-cluster",
+            ["Members", "Connectivity", "Member details", "View of each sidecar", "What each sidecar sees"],
+        ),
+        ("raft-node", ["Nodes"]),
+        ("raft-exporter", ["Sidecars"]),
+    ],
+)
+def test_a_table_of_members_has_room_for_five(uid, titles):
+    places = {panel["title"]: panel["gridPos"] for panel in everything(load(uid))}
+    assert [each for each in titles if places[each]["h"] < FIVE_ROWS or places[each]["w"] < WIDTH] == []
 
 
 def test_panel_ids_are_unique(dashboard):
