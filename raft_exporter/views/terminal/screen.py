@@ -207,7 +207,7 @@ def _head(view: ClusterView, *, in_terminal: bool) -> Text:
     if in_terminal and (seconds := view.health.write_latency_seconds) is not None:
         head.append(f", write latency {briefly(seconds)}")
     if node.id is not None and view.members and not any(member.own for member in view.members):
-        head.append("\nthis node was removed from the cluster", "bold red")
+        head.append("\nthis node is not in the Raft configuration", "bold red")
     if node.isolated and not view.health.unknown.startswith(ONLY_API):
         head.append("\nthis node is isolated: it does not reach a majority of the voters", "bold red")
     if not node.up:
