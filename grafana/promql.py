@@ -273,11 +273,12 @@ LOG_LAG: Final = (
 
 
 def _links() -> str:
-    # A link that works has no series of its own. The sidecar's own last contact shows that it works.
+    # A link that works has no series. Sidecars up to version 0.8.0 never have one, so their link counts as
+    # silent after 5 s without contact.
     silence = of("raft_peer_silence_seconds", where("source", "any"))
-    limit = of("raft_exporter_threshold_seconds", where("threshold", "suspect_after"))
-    by_contact = f"{LINK_NUMBERS['connected']} + ({silence} >= bool {SIDECAR} group_left () {limit})"
-    not_working = _numbered("raft_peer_link_state", "state", LINK_NUMBERS)
+    by_contact = f"{LINK_NUMBERS['connected']} + ({silence} > bool 5)"
+    numbers = {word: number for word, number in LINK_NUMBERS.items() if word != "connected"}
+    not_working = _numbered("raft_peer_link_state", "state", numbers)
     return f"({not_working} or on (cluster, job, instance, peer) {by_contact})"
 
 

@@ -432,7 +432,6 @@ def test_connectivity_shows_each_sidecars_own_links_although_all_members_are_onl
     of_n1 = 'cluster="orders", job="raft", instance="n1:19641"'
     silence = {"n1": 0.3, "n2": 0.1, "n3": 9}
     values = {
-        f'raft_exporter_threshold_seconds{{{of_n1}, threshold="suspect_after"}}': 2,
         f'raft_peer_link_state{{{of_n1}, peer="n1", state="refused"}}': 0,
         f'raft_peer_link_state{{{of_n1}, peer="n2", state="no_connection"}}': 1,
     } | {
