@@ -46,13 +46,9 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     time.sleep(MARGIN)
     if site.vault.leader().name != n1.name:
         raise DemoError("expected that n1 is the leader, but the cluster has held an election")
-    keep("status", typed(n1, "raft-exporter status"))
-    keep("safe-to-restart", typed(n1, "raft-exporter safe-to-restart n2"))
 
     kill = time.time()
     n3.run("systemctl kill --signal KILL vault")
-    time.sleep(_SETTLES)
-    keep("incident-waiting", typed(n1, "raft-exporter health", exit_code=None))
     keep("incident-page-at-risk", message(_page(site, "RaftQuorumAtRisk")))
     look("page", status_page)
     keep("incident-doctor", site.with_usual_paths(typed(n3, "raft-exporter doctor", exit_code=None)))
@@ -65,14 +61,12 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     time.sleep(_SETTLES)
     look("page-outage", status_page)
     keep("incident-recovery-plan", typed(n1, "raft-exporter recovery-plan", exit_code=None))
-    keep("recovery-plan", typed(n1, "raft-exporter recovery-plan n2 n3", exit_code=None))
 
     start = time.time()
     n3.run("systemctl start vault")
     site.vault.unseal([site.vault.nodes[n3.name]])
     require("writes work again", lambda: site.vault.nodes[n1.name].put("key", "value"))
     time.sleep(_SETTLES)
-    keep("incident-writes-again", typed(n1, "raft-exporter health", exit_code=None))
 
     power_on = time.time()
     n2.power_on()
@@ -80,7 +74,7 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     require("all alerts resolve", lambda: _all_resolved(site, kill), seconds=_TIMEOUT)
     keep("incident-resolved", "\n".join(message(each) for each in _since(site, start)))
     time.sleep(_SETTLES)
-    keep("incident-bundle", typed(n1, "raft-exporter bundle --to incident.tar.gz"))
+    typed(n1, "raft-exporter bundle --to incident.tar.gz")
     keep("report", typed(n1, "raft-exporter report incident.tar.gz"))
     return Moments(kill, power_cut, start, power_on, time.time())
 

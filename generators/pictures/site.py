@@ -83,7 +83,6 @@ def installed(home: Path, keep: Keep) -> Iterator[Site]:
                 "the test alert resolves",
                 lambda: any(each.status == "resolved" for each in receiver.notifications),
             )
-            keep("doctor", typed(first, walkthrough.DOCTOR.strip()))
             keep("status-node", typed(first, "raft-exporter status --node $VAULT_ADDR"))
             yield Site(tuple(hosts), vault, f"http://{monitor.address}:9090", receiver)
 
