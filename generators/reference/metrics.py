@@ -141,8 +141,8 @@ def markdown() -> str:
         "",
         "## Queries",
         "",
-        "Each sidecar exports its own view, so aggregate by `cluster`. In an alert, add `for: 1m` to ignore",
-        "restarts and elections.",
+        '<a id="five-queries"></a>Each sidecar exports its own view, so aggregate by `cluster`.',
+        "In an alert, add `for: 1m` to ignore restarts and elections.",
         "",
         "```promql",
         "\n\n".join(f"# {meaning}\n{query}" for meaning, query in QUERIES.items()),
@@ -186,12 +186,8 @@ def markdown() -> str:
         "## For the shipped rules",
         "",
         "The shipped rules and dashboards also read [further metrics](development/rule-metrics.md). Your own",
-        "queries do not need them.",
-        "",
-        # Released pages link to the anchors of these two headings.
-        "### [For earlier releases](development/rule-metrics.md#for-earlier-releases)",
-        "",
-        "### [Five queries](#queries)",
+        'queries do not need them. <a id="for-earlier-releases"></a>That page also lists the metrics that',
+        "only [earlier releases](development/rule-metrics.md#for-earlier-releases) read.",
     ]
     return "\n".join(lines) + "\n"
 

@@ -66,7 +66,7 @@ def test_html_in_the_text_stays_text():
 
 def test_the_anchor_of_a_section_that_has_moved_leads_to_its_new_place():
     page = runbook_page(manual_text(RUNBOOK_PAGE))
-    assert '<h4 id="load-the-rules"><a href="alerting.html#load-the-rules">' in page
+    assert re.search(r'<li><a id="load-the-rules"></a>.*<a href="alerting.html#load-the-rules">', page)
 
 
 @pytest.mark.slow
