@@ -99,7 +99,7 @@ def test_a_command_of_setup_is_in_the_guide(command):
 
 def test_every_metric_exists():
     exported = {metric.name for metric in METRICS}
-    commands = set(re.findall(r"`(raft_[a-z_]+)`", TEXT))
+    commands = set(re.findall(r"[`(](raft_[a-z_]+)[`)]", TEXT))
     assert commands
     assert commands <= exported
 
