@@ -37,7 +37,6 @@ PAGES = [
     *DOCS,
     *sorted((ROOT / "deploy").rglob("*.md")),
 ]
-SECURITY = (ROOT / "docs" / "security.md").read_text()
 
 pages = pytest.mark.parametrize("page", PAGES, ids=lambda path: str(path.relative_to(ROOT)))
 
@@ -186,7 +185,8 @@ def test_the_minimum_of_series_has_all_that_the_alerts_and_the_fleet_dashboard_r
 
 
 def test_the_documented_limits_match_the_code() -> None:
-    table = SECURITY.partition("\n## Limits\n")[2].partition("\n## ")[0]
+    page = (ROOT / "docs" / "development" / "protocols.md").read_text()
+    table = page.partition("\n## Limits of the HTTP server\n")[2].partition("\n## ")[0]
     for limit in (
         f"| {server.MAX_CONNECTIONS};",
         f"| {server.HANDSHAKE_SECONDS:g} s |",
