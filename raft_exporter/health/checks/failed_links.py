@@ -28,6 +28,8 @@ _SYMPTOMS: Final = {
     )
 }
 """The names of the causes that a failed link can produce. Any other one stays, such as a DNS failure."""
+OF_TICKETS: Final = (connections.ONE_WAY, connections.CANT_CONNECT, causes.FIREWALL)
+"""The causes that a ticket about failed links can have."""
 _NO_RESTART: Final = "Do not restart any voter until that is fixed."
 _DIRECTLY: Final = "Until then, send clients directly to the leader."
 
@@ -88,12 +90,11 @@ class FailedLinks:
 
     def _ticket(self, finding: Finding) -> Finding:
         """Return a finding about one member, with the diagnosis if that explains it."""
-        if finding.cause is not connections.CANT_CONNECT:
-            if not self._is_cut_off(finding.peer, finding.cause):
-                return finding
-            finding = finding._replace(cause=connections.ONE_WAY)
+        if not (finding.cause is connections.CANT_CONNECT or self._is_cut_off(finding.peer, finding.cause)):
+            return finding
         what, step = self.ticket_texts()
-        return finding._replace(missing=what, mixed_step=step, detail="")
+        cause = finding.cause if finding.cause in OF_TICKETS else connections.ONE_WAY
+        return finding._replace(cause=cause, missing=what, mixed_step=step, detail="")
 
     def ticket_texts(self) -> tuple[str, str]:
         """Return the title and the step of a ticket. They also say whose requests can't reach the leader."""

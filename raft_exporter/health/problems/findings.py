@@ -16,8 +16,8 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
-from raft_exporter.health.checks.connections import CANT_CONNECT, ONE_WAY
-from raft_exporter.health.checks.failed_links import FailedLinks
+from raft_exporter.health.checks.connections import CANT_CONNECT
+from raft_exporter.health.checks.failed_links import OF_TICKETS, FailedLinks
 from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_UNREACHABLE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
@@ -112,7 +112,7 @@ class Findings:
         sidecars have the same diagnosis, so all of them show the same title.
         """
         is_of_link = any(problem.peer in link for link in self.links.diagnosis.failed)
-        if problem.own or not is_of_link or problem.cause not in {ONE_WAY, CANT_CONNECT}:
+        if problem.own or not is_of_link or problem.cause not in OF_TICKETS:
             return problem
         what, step = self._link_texts
         return replace(problem, missing=what, mixed_step=step)
