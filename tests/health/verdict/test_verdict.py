@@ -230,9 +230,9 @@ def test_one_follower_that_can_not_forward_is_a_ticket():
 @pytest.mark.parametrize(
     ("result", "size", "ticket"),
     [
-        (refused, 3, "peer_unreachable n1"),
-        (refused, 5, "peer_unreachable n1"),
-        (unreachable, 3, "peer_unreachable n1"),
+        (refused, 3, "peer_unreachable n2"),
+        (refused, 5, "peer_unreachable n2"),
+        (unreachable, 3, "peer_unreachable n2"),
         (unreachable, 5, "node_isolated n2"),
     ],
 )
