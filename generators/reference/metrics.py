@@ -162,8 +162,7 @@ def markdown() -> str:
         "## Reference",
         "",
         "The first table has the metrics that work on all [systems](systems.md). The second table names the",
-        "systems on which a metric has a value, with any requirement in brackets. For example,",
-        '"Consul, Nomad (token); rqlite" means that Consul and Nomad need a token, and rqlite does not.',
+        "systems on which a metric has a value, with any requirement in brackets.",
         '"Go service" means a service with the observer.',
         "",
         "- The label `peer` is the server id of a member. Its series end when it leaves the cluster.",
@@ -185,9 +184,8 @@ def markdown() -> str:
         "",
         "## For the shipped rules",
         "",
-        "The shipped rules and dashboards also read [further metrics](development/rule-metrics.md). Your own",
-        'queries do not need them. <a id="for-earlier-releases"></a>That page also lists the metrics that',
-        "only [earlier releases](development/rule-metrics.md#for-earlier-releases) read.",
+        '<a id="for-earlier-releases"></a>The shipped rules and dashboards also read',
+        "[further metrics](development/rule-metrics.md). Your own queries do not need them.",
     ]
     return "\n".join(lines) + "\n"
 
