@@ -52,7 +52,8 @@ def _are_in_time(peers: Iterable[str], inputs: CheckInput) -> bool:
 
 
 def _cause(problem: Problem) -> tuple[object, ...]:
-    return problem.key, problem.cause, problem.missing
+    # The sentences about failed links can stay the same while the problem names other members.
+    return problem.key, problem.cause, problem.missing, problem.missing and frozenset(problem.members)
 
 
 def _is_urgent(new: Problem, old: Problem, inputs: CheckInput) -> bool:

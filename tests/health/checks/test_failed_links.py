@@ -1,9 +1,12 @@
 """Failed links get one diagnosis: the fewest faulty hosts, the direction and the port. n1 leads at first."""
 
+from types import SimpleNamespace
+
 import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
+from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.voters.link_diagnosis import Link, diagnosis_of
 from tests.cluster.story import refused, unreachable
 from tests.health.sidecars import Sidecars
@@ -205,3 +208,13 @@ def test_the_page_about_a_missing_leader_names_only_the_links_between_voters(tar
     sidecars.blocked["n2", target], sidecars.leader = unreachable, ""
     title, _ = notifications(sidecars.run(30), "n2")[0]
     assert title == f"No writes are possible. {cause}The cluster has no leader."
+
+
+def test_a_page_keeps_its_voter_if_the_same_diagnosis_comes_with_other_members():
+    """After a repair, n2 follows the leader before the probes reconnect. A new label would page again."""
+    sidecars = blocked("n2", ways=["in", "out"])
+    story = sidecars["n1"]
+    page = story.health.findings.firing["quorum_at_risk", ""]
+    inputs = SimpleNamespace(now=story.now, state=story.table)
+    found = {page.key: replace(page, members=["n2", "n3"])}
+    assert list(CauseDebounce().settled(found, {page.key: page}, inputs)[page.key].members) == ["n2"]
