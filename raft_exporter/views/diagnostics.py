@@ -37,7 +37,7 @@ from raft_exporter.health.inputs.certificates import CertificateFile
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.voters.link_diagnosis import Diagnosis
+from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.sources.node_api.write_probe import WriteProbe
@@ -100,7 +100,7 @@ class DiagnosticsInput(Struct, frozen=True):
     server: TroubledServer | None = None
     """Where the server's log is. None if it runs on another host."""
     problems: Sequence[Problem] = ()
-    links: Diagnosis = Diagnosis()
+    links: LinkDiagnosis = LinkDiagnosis()
     observer_trouble: str = ""
     """Why an observer can't connect, with the remedy."""
     restart_time: float = 0.0
@@ -462,7 +462,7 @@ def _raft_port(
     return _failed_port(name, member, around, thresholds)
 
 
-def _blocked_port(state: ClusterState, peer: str, links: Diagnosis) -> Check:
+def _blocked_port(state: ClusterState, peer: str, links: LinkDiagnosis) -> Check:
     """Return the line of ``doctor`` for a Raft port that is open, although this host can't connect to it."""
     name = state.name_of(peer)
     if state.node.id in links.outgoing:

@@ -17,7 +17,7 @@ from raft_exporter.cluster.names import listed
 from raft_exporter.health.checks import causes, connections, leader, quorum
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding, HealthCheck
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_UNREACHABLE
-from raft_exporter.health.voters.link_diagnosis import Diagnosis
+from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
 
 _SYMPTOMS: Final = {
     cause.name
@@ -47,7 +47,7 @@ class FailedLinks:
     """
 
     inputs: CheckInput
-    diagnosis: Diagnosis
+    diagnosis: LinkDiagnosis
     is_known: bool = False
 
     def explained(self, check: HealthCheck, findings: Sequence[Finding]) -> Iterator[Finding]:

@@ -12,6 +12,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.links import recent_links
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
@@ -86,7 +87,7 @@ class Findings:
         ``open_problems`` are the problems that are not known to have ended, whichever sidecar has found them.
         """
         state, self.cant_tell.errors = inputs.state, {}
-        self.links.update(state, inputs.voter_input)
+        self.links.update(inputs.voter_input, lambda: recent_links(state, inputs.now))
         improved = self._add_true_conditions(inputs)
         self._drop_false_conditions(inputs)
         self.has_started |= inputs.now - state.started_at >= _START or _has_run(state)

@@ -9,36 +9,35 @@ only the link from n1 to n2 fails, both ends explain it, so the diagnosis has th
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Set
+from collections.abc import Callable, Mapping, Set
 from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
-from raft_exporter.cluster.links import LinkState, ObservedLink, observed_links
-from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.links import LinkState, ObservedLink
 from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _Observed: TypeAlias = Mapping[str, Mapping[str, ObservedLink]]
 
 
-class Link(NamedTuple):
+class DirectedLink(NamedTuple):
     """The connections that the member ``source`` opens to the Raft port of the member ``target``."""
 
     source: str
     target: str
 
 
-class Diagnosis(Struct, frozen=True):
+class LinkDiagnosis(Struct, frozen=True):
     """The links that fail between the members that are ``running``, and the hosts that explain them."""
 
     running: Set[str] = frozenset()
-    failed: Set[Link] = frozenset()
+    failed: Set[DirectedLink] = frozenset()
     outgoing: Set[str] = frozenset()
     """The hosts at fault that can connect to no other running member."""
     incoming: Set[str] = frozenset()
     """The hosts at fault to which no other running member can connect."""
-    unexplained: Set[Link] = frozenset()
+    unexplained: Set[DirectedLink] = frozenset()
     """The failed links that ``outgoing`` and ``incoming`` do not describe."""
 
     @property
@@ -58,7 +57,7 @@ class Diagnosis(Struct, frozen=True):
         return self.hosts | (all_ends.intersection(*ends) or all_ends)
 
 
-def diagnosis_of(running: Set[str], failed: Set[Link]) -> Diagnosis:
+def diagnosis_of(running: Set[str], failed: Set[DirectedLink]) -> LinkDiagnosis:
     """Return the explanation with the fewest faulty hosts for the ``failed`` links.
 
     A host can explain its links if all of them fail in one direction, and there are at least two. It is at
@@ -74,7 +73,7 @@ def diagnosis_of(running: Set[str], failed: Set[Link]) -> Diagnosis:
     explanations = {link: ({link.source} & sources) | ({link.target} & targets) for link in failed}
     hosts = {peer for peers in explanations.values() if len(peers) == 1 for peer in peers}
     unexplained = {link for link, peers in explanations.items() if hosts.isdisjoint(peers)}
-    return Diagnosis(running, failed, sources & hosts, targets & hosts, unexplained)
+    return LinkDiagnosis(running, failed, sources & hosts, targets & hosts, unexplained)
 
 
 class LinkWatch:
@@ -86,15 +85,15 @@ class LinkWatch:
     """
 
     def __init__(self) -> None:
-        self.diagnosis = Diagnosis()
+        self.diagnosis = LinkDiagnosis()
         self._running_since: dict[str, float] = {}
 
-    def update(self, state: ClusterState, voter_input: VoterInput) -> None:
-        """Renew ``diagnosis`` from what this sidecar and the recent reports show."""
+    def update(self, voter_input: VoterInput, recent_links: Callable[[], _Observed]) -> None:
+        """Renew ``diagnosis``. ``recent_links`` is called only if a link fails, because it takes CPU time."""
         if not _any_link_fails(voter_input):
-            self.diagnosis, self._running_since = Diagnosis(), {}
+            self.diagnosis, self._running_since = LinkDiagnosis(), {}
             return
-        observed, limits = recent_links(state, voter_input.now), voter_input.thresholds
+        observed, limits = recent_links(), voter_input.thresholds
         running_at = last_connections(observed) | _blocked_here(voter_input)
         self._running_since = {peer: self._running_since.get(peer, at) for peer, at in running_at.items()}
 
@@ -103,22 +102,13 @@ class LinkWatch:
             return min(link.at, running_at[target]) - since >= 2 * limits.suspect_after
 
         failed = {
-            Link(source, target)
+            DirectedLink(source, target)
             for source in running_at.keys() & observed.keys()
             for target, link in observed[source].items()
             if link.cannot_connect and target in running_at and has_lasted(link, target)
             if _has_ever_connected(source, observed[source])
         }
         self.diagnosis = diagnosis_of(running_at.keys(), failed)
-
-
-def recent_links(state: ClusterState, now: float) -> _Observed:
-    """Return what the sidecars have observed on their links, without reports older than ``gone_after``."""
-    return {
-        source: links
-        for source, links in observed_links(state, now).items()
-        if all(now - link.at < state.thresholds.gone_after for link in links.values())
-    }
 
 
 def last_connections(observed: _Observed) -> dict[str, float]:

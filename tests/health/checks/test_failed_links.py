@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
-from raft_exporter.health.voters.link_diagnosis import Link, diagnosis_of
+from raft_exporter.health.voters.link_diagnosis import DirectedLink, diagnosis_of
 from tests.cluster.story import refused, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -44,9 +44,9 @@ def blocked(*hosts, ways, size=3, result=unreachable, dead=(), leader="n1", repo
     ],
 )
 def test_the_diagnosis_has_the_fewest_faulty_hosts(running, failed, outgoing, incoming, unexplained):
-    found = diagnosis_of(set(running), {Link(*each) for each in failed.split()})
+    found = diagnosis_of(set(running), {DirectedLink(*each) for each in failed.split()})
     assert (found.outgoing, found.incoming) == (set(outgoing), set(incoming))
-    assert found.unexplained == {Link(*each) for each in unexplained.split()}
+    assert found.unexplained == {DirectedLink(*each) for each in unexplained.split()}
 
 
 @pytest.mark.parametrize("result", [unreachable, refused])
