@@ -9,6 +9,7 @@ only the link from n1 to n2 fails, both ends explain it, so the diagnosis has th
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Set
 from typing import NamedTuple, TypeAlias
 
@@ -57,19 +58,26 @@ class LinkDiagnosis(Struct, frozen=True):
         return self.hosts | (all_ends.intersection(*ends) or all_ends)
 
 
-def diagnosis_of(running: Set[str], failed: Set[DirectedLink]) -> LinkDiagnosis:
+def diagnosis_of(
+    running: Set[str], failed: Set[DirectedLink], witnessed: Set[str] = frozenset()
+) -> LinkDiagnosis:
     """Return the explanation with the fewest faulty hosts for the ``failed`` links.
 
     A host can explain its links if all of them fail in one direction, and there are at least two. It is at
     fault if no other host can explain one of these links. For example, n1 and n2 accept no connections. Then
     n3 can connect to no other member either, but n1 and n2 already explain that.
+
+    One link is enough for a target that is ``witnessed``: the sidecar of a stopped member can't connect to it
+    either. For example, n3 is down, and neither n1 nor n3's sidecar can connect to n2. Then n1 is well.
     """
 
-    def with_all_links(end: str) -> set[str]:
-        ends = [getattr(link, end) for link in failed]
-        return {peer for peer in running if ends.count(peer) == len(running) - 1 > 1}
+    def with_all_links(end: str, also: Set[str]) -> set[str]:
+        ends = Counter(getattr(link, end) for link in failed)
+        return {
+            peer for peer, count in ends.items() if count == len(running) - 1 and (count > 1 or peer in also)
+        }
 
-    sources, targets = with_all_links("source"), with_all_links("target")
+    sources, targets = with_all_links("source", frozenset()), with_all_links("target", witnessed)
     explanations = {link: ({link.source} & sources) | ({link.target} & targets) for link in failed}
     hosts = {peer for peers in explanations.values() if len(peers) == 1 for peer in peers}
     unexplained = {link for link, peers in explanations.items() if hosts.isdisjoint(peers)}
@@ -101,14 +109,21 @@ class LinkWatch:
             since = max(link.at - link.seconds, self._running_since[target])
             return min(link.at, running_at[target]) - since >= 2 * limits.suspect_after
 
-        failed = {
+        lasting = {
             DirectedLink(source, target)
-            for source in running_at.keys() & observed.keys()
-            for target, link in observed[source].items()
+            for source, links in observed.items()
+            for target, link in links.items()
             if link.cannot_connect and target in running_at and has_lasted(link, target)
-            if _has_ever_connected(source, observed[source])
+            if _has_ever_connected(source, links)
         }
-        self.diagnosis = diagnosis_of(running_at.keys(), failed)
+        failed = {link for link in lasting if link.source in running_at}
+        # A witness must connect to some member, or its own host may be at fault.
+        witnessed = {
+            link.target
+            for link in lasting - failed
+            if any(each.state is LinkState.CONNECTED for each in observed[link.source].values())
+        }
+        self.diagnosis = diagnosis_of(running_at.keys(), failed, witnessed)
 
 
 def last_connections(observed: _Observed) -> dict[str, float]:

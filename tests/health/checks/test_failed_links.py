@@ -167,6 +167,18 @@ def test_a_single_link_is_named_by_both_ends():
         (
             ["n1"],
             {"ways": ["in", "out"], "leader": "", "dead": ["n2"]},
+            "No writes are possible. n2 is down. No other server can connect to the Raft port of n1.",
+            "Writes resume when n2 is back.",
+        ),
+        (
+            ["n1"],
+            {"ways": ["in"], "leader": "", "dead": ["n2"]},
+            "No writes are possible. n2 is down. No other server can connect to the Raft port of n1. The",
+            "Writes resume when n2 is back.",
+        ),
+        (
+            ["n1", "n2"],
+            {"ways": ["in", "out"], "leader": "", "dead": ["n2"]},
             "No writes are possible. n2 is down. n1 and n3 can't connect to each other's Raft port.",
             "Check the firewalls and routes between n1 (10.0.0.1) and n3 (10.0.0.3), for connections to port",
         ),
@@ -218,3 +230,10 @@ def test_a_page_keeps_its_voter_if_the_same_diagnosis_comes_with_other_members()
     inputs = SimpleNamespace(now=story.now, state=story.table)
     found = {page.key: replace(page, members=["n2", "n3"])}
     assert list(CauseDebounce().settled(found, {page.key: page}, inputs)[page.key].members) == ["n2"]
+
+
+def test_a_quorum_that_only_failed_links_have_lost_needs_no_voter_to_return():
+    sidecars = blocked("n1", "n2", "n3", ways=["in"], result=refused, leader="")
+    texts = [each.text for each in sidecars["n3"].verdict().problems if each.check.name == "quorum_lost"]
+    assert [text.partition(", and has")[0] for text in texts] == ["The cluster needs 2 of its 3 voters"]
+    assert "must return" not in texts[0]
