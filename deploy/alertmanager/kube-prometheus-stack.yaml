@@ -81,7 +81,7 @@ alertmanager:
         target_matchers: [alertname =~ "RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftSourceDown|RaftReportersDisagree|RaftExporterDown"]
         equal: [cluster, namespace, external_cluster, peer]
       - source_matchers: [alertname = RaftPartialPartition]
-        target_matchers: [alertname =~ "RaftSourceDown|RaftReplicationStalled|RaftFollowerLagging"]
+        target_matchers: [alertname =~ "RaftSourceDown|RaftTermRunaway|RaftReplicationStalled|RaftFollowerLagging"]
         equal: [cluster, namespace, external_cluster, peer]
       - source_matchers: [alertname = RaftReplicationStalled]
         target_matchers: [alertname =~ "RaftFollowerLagging|RaftSourceDown|RaftExporterDown"]

@@ -83,7 +83,7 @@ _PARTS: Final = (
         ("RaftNodeStalled", "RaftPartialPartition", *_BEHIND, "RaftTermRunaway", "RaftSourceDown"),
     ),
     InhibitRule("RaftNodeStalled", Reach.SAME_MEMBER, ("RaftPartialPartition", *_BEHIND, "RaftSourceDown")),
-    InhibitRule("RaftPartialPartition", Reach.SAME_MEMBER, ("RaftSourceDown",)),
+    InhibitRule("RaftPartialPartition", Reach.SAME_MEMBER, ("RaftSourceDown", "RaftTermRunaway")),
     InhibitRule("RaftReplicationStalled", Reach.SAME_MEMBER, ("RaftFollowerLagging",)),
     InhibitRule("RaftDiskFull", Reach.SAME_MEMBER, ("RaftDiskFullSoon",)),
 )
