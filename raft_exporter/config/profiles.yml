@@ -151,6 +151,7 @@ pod:
     " Otherwise, start it.": " Otherwise, find out why its pod is not running."
     " Start the server if it is not running.": ""
     "Start the voters that are down.": Find out why the voters are down.
+    "Start the other voters, which": Check the pods of the other voters, which
     "Start any voter that is down.": Check that all pods are running.
     "Start the other sidecar if it has stopped. Otherwise, check the firewall": Check that the other sidecar is running, and check the network policies
     "On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token)": Put a new token into the sidecars' Secret

@@ -127,7 +127,7 @@ def test_a_source_does_not_reset_values_that_it_does_not_know(story):
 
 def test_raft_reports_times_in_milliseconds_and_the_use_of_its_threads_as_a_share():
     milliseconds = {timer for timer in Timer if timer.unit == 1000}
-    assert milliseconds == {Timer.COMMIT, Timer.STORE_LOGS}
+    assert milliseconds == {Timer.COMMIT, Timer.STORE_LOGS, Timer.APPEND}
 
 
 def test_a_source_that_knows_only_the_id_does_not_reset_the_address(story):

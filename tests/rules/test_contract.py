@@ -128,8 +128,9 @@ def test_alerts_have_texts_and_a_runbook_link(rule):
 
 @pytest.mark.parametrize("query", QUERIES.values())
 def test_the_documented_queries_read_existing_metrics(query):
-    buckets = {f"{metric.name}_bucket" for metric in METRICS if metric.kind is MetricType.HISTOGRAM}
-    assert {each.name for each in selectors(parse(query))} <= LABELS.keys() | buckets
+    histograms = (metric.name for metric in METRICS if metric.kind is MetricType.HISTOGRAM)
+    parts = {f"{name}_{part}" for name in histograms for part in ("bucket", "sum", "count")}
+    assert {each.name for each in selectors(parse(query))} <= LABELS.keys() | parts
 
 
 def test_a_comment_describes_each_released_series():

@@ -176,7 +176,7 @@ def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str
 def enough_of(lost: int, needed: int) -> str:
     """Return a sentence that says how many of the ``lost`` voters must return. Empty for a single voter.
 
-    The sentence does not promise that this is enough. A Vault without a leader hides its Raft configuration,
+    The sentence does not promise that this is enough. Without a leader, a server can hide its configuration,
     so the sidecar can't tell whether the remaining voters would vote.
     """
     if lost < 2 or needed < 1:

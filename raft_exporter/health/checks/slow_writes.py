@@ -66,8 +66,8 @@ BUSY_LEADER: Final = Cause(
 )
 NETWORK: Final = Cause(
     "network",
-    "Ping {member} from the followers, and look for delay, loss or a saturated link. If only its own link is "
-    "slow, transfer leadership.",
+    "Check the network between {member} and the followers for delay, loss or a saturated link. If only the "
+    "leader's link is slow, transfer leadership.",
     "The network between the leader {member} and its followers is slow.",
 )
 
@@ -122,7 +122,7 @@ def _slow_place(inputs: CheckInput, latency: float) -> Finding:
     round_trip, _ = _deciding(inputs, {peer: each.to_leader for peer, each in times.items()})
     store, slow_followers = _deciding(inputs, {peer: each.store for peer, each in times.items()})
     if store is None and own.append is not None and round_trip is not None:
-        # A Vault standby offers no metrics, but the leader measures how long it waits for the followers.
+        # In some systems, only the leader offers metrics. It measures how long it waits for the followers.
         store, slow_followers = max(own.append - _ROUND_TRIPS * round_trip, 0.0), sorted(times)
     at_leader, at_followers = (each is not None and each >= _OF_DISK * latency for each in (own.store, store))
     if at_leader or at_followers:

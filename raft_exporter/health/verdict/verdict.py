@@ -77,7 +77,7 @@ class Verdict(Struct, frozen=True, kw_only=True):
     def shown_leader(self) -> str | None:
         """The leader for the views: the agreed one, or else the member that a problem calls the leader.
 
-        For example, the active Vault fails each request, so no server can tell its sidecar who leads. The
+        For example, the active server fails each request, so no server can tell its sidecar who leads. The
         problem still says "The leader n2 is not serving requests", and the views must not contradict it.
         """
         if self.has_leader is False or self.alone:

@@ -64,7 +64,7 @@ def test_no_step_asks_for_what_only_works_on_a_host():
 
 def test_each_replaced_phrase_is_still_in_a_step():
     steps = [each.step for check in CHECKS for each in (check, *check.causes)]
-    steps += [NETWORK_OR_POWER.step, *AFTER_TICKET.values(), *quorum._SHORT_STEPS.values()]
+    steps += [NETWORK_OR_POWER.step, *AFTER_TICKET.values(), *quorum.SHORT_STEPS.values()]
     assert [phrase for phrase in in_pod().profile.instead if not any(phrase in step for step in steps)] == []
 
 

@@ -169,11 +169,13 @@ def test_a_leader_that_commits_nothing_for_a_minute_is_a_problem(story):
     assert names_all(story.summaries()[1], "commit", "10")
 
 
-def test_a_log_that_grows_is_no_problem(story):
+def test_a_log_that_grows_but_stays_ten_seconds_behind_is_lagging_and_not_stalled(story):
+    raised = []
     for index in range(10, 40):
         status = leading(last_log_index=index + 5, commit_index=index + 4)
         behind = probe("n3", last_log_index=index + 3)
-        assert story.run(story.now + 5, status, probe("n2", last_log_index=index + 5), behind) == []
+        raised += story.run(story.now + 5, status, probe("n2", last_log_index=index + 5), behind)
+    assert checks(raised) == ["follower_lagging n3"]
 
 
 def test_a_node_that_was_removed_is_a_problem(story):
