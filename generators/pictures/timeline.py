@@ -68,7 +68,7 @@ class Drawing:
         self._behind += [_path(kind, f"M{x:g} {top:g}V{self.below:g}") for kind, x, top in self._verticals]
 
     def legend(self) -> None:
-        """Name the colour of each state whose bars were all too narrow for its word."""
+        """Draw a legend for the states whose bars are too narrow for a label."""
         unnamed = {state: classes for state, classes in self._classes.items() if state not in self._named}
         if not unnamed:
             return

@@ -255,3 +255,12 @@ def test_a_sidecar_that_only_relays_the_ticket_names_the_leader():
     sidecars.run(18).restart("n3").run(4)
     (problem,) = sidecars["n3"].verdict().problems
     assert (problem.own, problem.title) == (False, "Writes are slow. The leader n1 has a slow disk.")
+
+
+@pytest.mark.usefixtures("sooner")
+def test_a_ticket_that_was_sent_stays_in_an_outage_without_a_latency_or_a_place():
+    sidecars = with_writes_of(1.5)
+    sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
+    sidecars.run(50).leader = ""
+    assert alerts(sidecars.run(35)) == {TICKET, ("no_leader", "")}
+    assert (ticket(sidecars).title, ticket(sidecars).text) == ("Writes are slow.", "No writes are possible.")
