@@ -13,6 +13,7 @@ RELEASES: Final = {
     "0.6.0": "d671c190",
     "0.7.0": "977ca7da",
     "0.8.0": "b5375264",
+    "0.9.0": "84087e5f",
 }
 """The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
 
