@@ -196,7 +196,7 @@ class _Restart:
         if verdict.alone and not verdict.vote.is_down(self.peer):
             why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
             yield f"This node {why}. Ask the sidecar of another node."
-        if any(BY_NAME[name].meaning.restart is not Restart.ANY for name in self.health.errors):
+        if any(BY_NAME[name].restart is not Restart.ANY for name in self.health.errors):
             yield "A health check has failed with an internal error. Ask the sidecar of another node."
         if self._first is None and _with(Restart.FIRST, verdict.pending) is not None:
             yield "The leader may be stalled. Ask again in a few seconds."

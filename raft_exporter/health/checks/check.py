@@ -65,14 +65,20 @@ class Subject(Enum):
 
 
 class Restart(Enum):
-    """What a firing check means for the advice of ``safe-to-restart``."""
+    """The bearing of a firing check on the answer of ``safe-to-restart``."""
 
     ANY = auto()
-    """The check itself forbids no restart."""
+    """The problem has no bearing on restarts.
+
+    It is about the past or about a sidecar, or it lasts, or its repair needs restarts. Examples are earlier
+    elections, an expiring token and a growing log.
+    """
+    NOT_COUNTED = auto()
+    """The cluster can't rely on the member that the problem is about while another voter restarts."""
     FIRST = auto()
     """The member that the problem is about must be restarted before all others."""
     NO_OTHER = auto()
-    """Only the voters that are missing may be restarted."""
+    """Only the voters that are missing, and the member that the problem is about, may be restarted."""
 
 
 @dataclass(frozen=True)
@@ -320,13 +326,11 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
 
 
 class CheckMeaning(Struct, frozen=True, kw_only=True):
-    """What the problem of a check means for the cluster. The vote, the mutes and the advice depend on it.
+    """What the problem of a check means for the cluster. The vote and the mutes depend on it.
 
-    By default, the problem has nothing to do with the quorum or with restarts, like an expiring token.
+    By default, the problem has nothing to do with the quorum or with a maintenance, like an expiring token.
     """
 
-    restart: Restart = Restart.ANY
-    """Which members may be restarted while the problem fires. ``safe-to-restart`` applies this rule."""
     lowers_tolerance: bool = False
     """Whether a voter with this problem lowers the failure tolerance, as an offline voter does.
 
@@ -400,9 +404,9 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
 class HealthCheck(Struct, frozen=True, kw_only=True):
     """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds.
 
-    A simple check needs only the eight fields without a default. The three groups at the end are for checks
-    that need a special data source, that concern the quorum or a restart, or whose alert ends in an unusual
-    way.
+    A simple check needs only the nine fields without a default. The three groups at the end are for checks
+    that need a special data source, that concern the quorum or a maintenance, or whose alert ends in an
+    unusual way.
     """
 
     # The fields in this group say what the check is, and when it fires.
@@ -411,6 +415,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     """The name of the check's alert in Prometheus, such as RaftQuorumLost."""
     severity: Severity
     """Whether the alert pages, or opens a ticket."""
+    restart: Restart
+    """Which members may be restarted while the problem fires. ``safe-to-restart`` applies this rule.
+
+    It has no default, because a forgotten rule would allow a restart that causes an outage.
+    """
     subject: Subject = Subject.CLUSTER
     condition: Callable[[CheckInput], Iterable[Finding]]
     """Yields a finding for each member that has the problem, or one finding for the cluster or the node."""

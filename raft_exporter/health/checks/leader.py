@@ -165,6 +165,7 @@ NO_LEADER: Final = HealthCheck(
     name="no_leader",
     alert="RaftNoLeader",
     severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
     raise_after=lambda thresholds: thresholds.no_leader_after,
     summary="The cluster has no leader.",
     solved="The cluster had no leader.",
@@ -183,7 +184,7 @@ NO_LEADER: Final = HealthCheck(
         connections.BLOCKED,
     ),
     detection=CheckDetection(needs=(LEADER,)),
-    meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True),
+    meaning=CheckMeaning(claims_no_majority=True),
 )
 
 
@@ -216,6 +217,7 @@ LEADER_STALLED: Final = HealthCheck(
     name="leader_stalled",
     alert="RaftLeaderStalled",
     severity=Severity.CRITICAL,
+    restart=Restart.FIRST,
     raise_after=lambda thresholds: thresholds.leader_stalled_after,
     summary="The leader {member} is stalled.",
     solved="The leader {member} was stalled.",
@@ -226,7 +228,7 @@ LEADER_STALLED: Final = HealthCheck(
     effect=NO_WRITES,
     show_pending=True,
     detection=CheckDetection(needs=(MAIN_LOOPS, LEADER), of_leader=True),
-    meaning=CheckMeaning(restart=Restart.FIRST, is_stall=True),
+    meaning=CheckMeaning(is_stall=True),
 )
 
 
@@ -390,6 +392,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     name="leader_unresponsive",
     alert="RaftLeaderUnresponsive",
     severity=Severity.CRITICAL,
+    restart=Restart.FIRST,
     raise_after=seconds(10),
     summary="The leader {member} is not serving requests.",
     solved="The leader {member} was not serving requests.",
@@ -417,7 +420,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         warm_up=20.0,
         is_warm=_serves_or_follows,
     ),
-    meaning=CheckMeaning(restart=Restart.FIRST, caused_by_restart=True),
+    meaning=CheckMeaning(caused_by_restart=True),
 )
 
 
@@ -431,6 +434,7 @@ APPLY_STALLED: Final = HealthCheck(
     name="apply_stalled",
     alert="RaftApplyStalled",
     severity=Severity.CRITICAL,
+    restart=Restart.FIRST,
     raise_after=seconds(_STUCK),
     summary="The leader {member} is not applying entries.",
     solved="The leader {member} was not applying entries.",
@@ -445,7 +449,6 @@ APPLY_STALLED: Final = HealthCheck(
         of_leader=True,
         warm_up=_STUCK + 5,
     ),
-    meaning=CheckMeaning(restart=Restart.FIRST),
 )
 
 
@@ -453,6 +456,7 @@ LEADER_DEPOSED: Final = HealthCheck(
     name="leader_deposed",
     alert="RaftLeaderDeposed",
     severity=Severity.CRITICAL,
+    restart=Restart.NOT_COUNTED,
     raise_after=seconds(20),
     summary="{member} wrongly claims to be active. Writes to one server fail.",
     stated_effect="Writes to one server fail.",
@@ -588,6 +592,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     name="writes_unknown",
     alert="RaftWritesUnknown",
     severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
     raise_after=seconds(60),
     summary="No sidecar can see a leader. Writes may be blocked.",
     stated_effect="Writes may be blocked.",

@@ -220,6 +220,7 @@ QUORUM_LOST: Final = HealthCheck(
     name="quorum_lost",
     alert="RaftQuorumLost",
     severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
     raise_after=after(2),
     summary="The quorum is lost.",
     solved="The quorum was lost.",
@@ -229,7 +230,7 @@ QUORUM_LOST: Final = HealthCheck(
     effect=NO_WRITES,
     show_pending=True,
     causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), connections.BLOCKED),
-    meaning=CheckMeaning(restart=Restart.NO_OTHER, claims_no_majority=True, about_voters=True),
+    meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
         # Sidecars that start during the repair can find further problems for a moment. This page keeps firing
         # for 15 s more, so that it still inhibits their alerts.
@@ -268,6 +269,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     name="two_clusters",
     alert="RaftTwoClusters",
     severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
     raise_after=seconds(10),
     summary="{member} is in a separate cluster. The data diverges.",
     stated_effect="The data diverges.",
@@ -445,6 +447,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
     name="quorum_at_risk",
     alert="RaftQuorumAtRisk",
     severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
     raise_after=lambda thresholds: thresholds.join_grace,
     summary=_ONE_MORE,
     stated_effect=_ONE_MORE,
@@ -455,7 +458,5 @@ QUORUM_AT_RISK: Final = HealthCheck(
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED, connections.BLOCKED),
-    meaning=CheckMeaning(
-        restart=Restart.NO_OTHER, caused_by_restart=True, about_voters=True, ends_start_wait=True
-    ),
+    meaning=CheckMeaning(caused_by_restart=True, about_voters=True, ends_start_wait=True),
 )

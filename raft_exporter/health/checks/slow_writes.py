@@ -17,6 +17,7 @@ from raft_exporter.health.checks.check import (
     CheckInput,
     Finding,
     HealthCheck,
+    Restart,
     Severity,
     seconds,
 )
@@ -171,6 +172,7 @@ COMMIT_SLOW: Final = HealthCheck(
     name="commit_slow",
     alert="RaftCommitSlow",
     severity=Severity.WARNING,
+    restart=Restart.ANY,
     raise_after=seconds(_COMMITS_SLOW_FOR),
     summary="Writes are slow.",
     stated_effect="Writes are slow.",

@@ -159,4 +159,4 @@ class Problem(Struct, frozen=True, kw_only=True):
         example, a leader behind a firewall would still be behind it after a restart, so it need not be
         restarted first.
         """
-        return self.check.meaning.restart if self.cause is None or self.cause.restart_helps else Restart.ANY
+        return self.check.restart if self.cause is None or self.cause.restart_helps else Restart.ANY

@@ -83,7 +83,7 @@ class Verdict(Struct, frozen=True, kw_only=True):
         if self.has_leader is False or self.alone:
             return self.leader
         problems = (*self.problems, *self.pending)
-        named = (each.peer for each in problems if each.check.meaning.restart is Restart.FIRST)
+        named = (each.peer for each in problems if each.check.restart is Restart.FIRST)
         return self.leader or next(named, None)
 
     def if_it_fails(self, state: ClusterState, peer: str) -> str:
@@ -224,7 +224,7 @@ def _without_unproven_losses(vote: Vote, voters: Mapping[str, Voter]) -> dict[st
 def _is_proven(problem: Problem, vote: Vote, quorum: Quorum | None, *, alone: bool) -> bool:
     """Return whether the sidecars that agree on a problem are enough to speak for the cluster."""
     check = problem.check
-    if check.meaning.restart is Restart.FIRST and vote.follows_successor(problem.peer):
+    if check.restart is Restart.FIRST and vote.follows_successor(problem.peer):
         # The problem is about a leader that has been replaced. The problem only keeps firing for a moment
         # after the failover.
         return False
