@@ -76,11 +76,12 @@ def node_json(body: bytes) -> object:
     )
 
 
-def evidence_file(line: bytes) -> object:
+def evidence_file(line: bytes) -> bytes:
+    """Return the content of a file with this record."""
     with TemporaryDirectory() as home:
         path = Path(home) / "evidence"
         evidence_log.write_file(path, [])
-        return list(evidence_log.read_records(path.read_bytes() + line + b"\n", ""))
+        return path.read_bytes() + line + b"\n"
 
 
 CASES: Final = {
@@ -131,13 +132,15 @@ CASES: Final = {
         lambda: fill(MAX_BYTES, b"x: [", b"{a},", b"]"),
     ),
     "file of evidence": Case(
-        evidence_file,
-        b'["judged",1,1]',
-        lambda: fill(
-            evidence_log.MAX_LINE - 1,
-            b'["took",1,{"type":"HeartbeatsAnswered",' + HEARTBEATS,
-            b"999,",
-            b"0]}]",
+        lambda content: list(evidence_log.read_records(content, "")),
+        evidence_file(b'["judged",1,1]'),
+        lambda: evidence_file(
+            fill(
+                evidence_log.MAX_LINE - 1,
+                b'["took",1,{"type":"HeartbeatsAnswered",' + HEARTBEATS,
+                b"999,",
+                b"0]}]",
+            )
         ),
     ),
     "answer to a command": Case(
