@@ -17,6 +17,11 @@ With ``--firewalls``, a seed stands for a lasting firewall for the Raft port: on
 incoming connections or both, on two hosts at once, or for one link in one direction. One of five voters can
 be dead too. Each title must then name the hosts of the firewalls, and no title or step may blame another one.
 
+With ``--bad-times``, a seed stands for one of these: outages or slow writes that come and go for twelve
+minutes, writes that always take about 5 s, a revoked token in a busy cluster whose leader may then hang, or a
+firewall that spares the open connections. Without a token, a secured server shows only its commit index, and
+perhaps its leader. A page is then due after a minute without a commit.
+
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
 
@@ -29,9 +34,12 @@ notice a change. The rules:
 * No resolved message claims a repair while its fault lasts, and a reboot ends no ticket about a disk.
 * Each notification needs a person, as in the examination: none in routine work, none about a healthy member,
   no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
+  An alert that counts bad seconds first needs the calm time that docs/development/timing.md states.
 * What the pager last heard is true. Once a page is due, the person believes nothing better. A first page
   claims nothing worse than what was true just before it, and no firing message says that it has ended.
-* Writes that are slow, but work, do not page.
+* Writes that are slow, but work, do not page. Nor does a revoked token while the commits go on.
+* Three slow or blocked minutes of fifteen notify, and five blocked minutes page.
+* No view or message calls writes blocked while they work, and the write probes show that.
 * Each start and duration of an outage is true within 10 s or a tenth: in the views, the resolved messages,
   the counter of blocked seconds, and the periods of ``report``. Writes of 2 to 5 s may count as blocked in
   the last two. Outages that are less than 10 s apart may be stated as one.

@@ -28,7 +28,7 @@ from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
 from bench.simulation.advice import wrong_advice
 from bench.simulation.figures import wrong_figures
-from bench.simulation.needed import ENDED
+from bench.simulation.needed import watched_for
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import wrong_notifications
 from bench.simulation.random_faults import Fault, end_of, script_of
@@ -57,10 +57,13 @@ class Mode(NamedTuple):
     write_faults: bool = False
     twice: bool = False
     firewalls: bool = False
+    bad_times: bool = False
 
     def faults(self, seed: int) -> list[Fault]:
         """Return the scenario of a seed."""
-        return scenario(seed, write_faults=self.write_faults, firewalls=self.firewalls)
+        return scenario(
+            seed, write_faults=self.write_faults, firewalls=self.firewalls, bad_times=self.bad_times
+        )
 
     def violations(self, seed: int, faults: Sequence[Fault], until: float) -> list[Violation]:
         """Simulate these faults, and return all broken invariants."""
@@ -88,7 +91,8 @@ class Result(Struct, frozen=True):
 
 def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answers]:
     """Simulate a cluster with these faults. After ``until`` seconds, only its alerts are watched."""
-    return World(script_of(faults, until, seed)), ask(World(script_of(faults, until + ENDED, seed)), until)
+    world = World(script_of(faults, until, seed))
+    return world, ask(World(script_of(faults, until + watched_for(world.script), seed)), until)
 
 
 def check(world: World, history: Answers) -> list[Violation]:
@@ -101,8 +105,8 @@ def _wrong_states(world: World, history: Answers) -> Iterator[Violation]:
     script = world.script
     if script.firewalls or script.without_reports or script.nodes != NODES:
         return  # the expected states are those of five voters with reports, whose refusals are real
-    if script.only_sidecar or any(script.api_closed.values()):
-        return  # they also need a sidecar on each node that gets the node's status
+    if script.only_sidecar or script.is_secured or any(script.api_closed.values()):
+        return  # they also need a sidecar on each node, with the node's status and the native probe
     truth = Truth(world)
     # A restored state is marked as old until there is new evidence.
     states = {
@@ -238,6 +242,7 @@ def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
 @click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
 @click.option("--write-faults", is_flag=True, help="Slow disks, failing or single sidecars, second outages.")
 @click.option("--firewalls", is_flag=True, help="Lasting firewalls on one or two hosts, or for one link.")
+@click.option("--bad-times", is_flag=True, help="Faults that come and go, revoked tokens, sparing firewalls.")
 @click.option("--twice", is_flag=True, help="Play each incident twice, and only compare the two plays.")
 def main(
     *,
@@ -251,8 +256,8 @@ def main(
 ) -> None:
     """Run simulations and print what breaks an invariant."""
     mode = Mode(**flags)
-    if mode.write_faults and mode.firewalls:
-        raise click.UsageError("--write-faults and --firewalls: expected only one of them")
+    if mode.write_faults + mode.firewalls + mode.bad_times > 1:
+        raise click.UsageError("--write-faults, --firewalls and --bad-times: expected only one of them")
     if again is not None:
         replay(again, numbers, mode)
         return

@@ -20,7 +20,7 @@ from bench.simulation.report_periods import report_periods
 from bench.simulation.write_probe import write_through
 from lab.judges.durations import in_words, is_close, true_ages, wrong_periods
 from raft_exporter.cluster.evidence import WriteResult
-from raft_exporter.health.inputs.write_probe import SLOW_AFTER
+from raft_exporter.health.inputs.write_probe import INTERVAL, SLOW_AFTER
 
 
 def wrong_figures(world: World, history: Answers) -> Iterator[Violation]:
@@ -35,7 +35,7 @@ def wrong_figures(world: World, history: Answers) -> Iterator[Violation]:
     if (counted := counted_seconds(world, history, (0.0, history.ended))) is not None:
         # A single sidecar can't tell an outage from the failure of its own server.
         most = allowed.joined(through[script.only_sidecar]) if script.only_sidecar else allowed
-        least = outages.without(_without_probes(world, whole))
+        least = outages.without(_without_probes(world, whole)).without(_between_probes(world))
         if not is_close((counted, counted), (least.total(), most.total())):
             text = f"{counted:.0f} s, but writes were blocked for {outages.total():.0f} s"
             yield Violation(Invariant.WRONG_COUNTER, text)
@@ -91,6 +91,14 @@ def _failing_through(world: World, raft: History, node: str) -> Spans:
         if write_through(world, raft, node, at) is not WriteResult.WORKED
         or world.write_seconds(at) > CLIENT_TIMEOUT
     )
+
+
+def _between_probes(world: World) -> Spans:
+    """Return the start of each burst of slow disks after the first. No probe may be under way then.
+
+    The tolerance allows for that once, but ten bursts can hide 50 s.
+    """
+    return Spans((start, start + INTERVAL) for (start, _), _ in world.script.slow_disks[1:])
 
 
 def _without_probes(world: World, whole: Span) -> Spans:

@@ -11,9 +11,12 @@ from typing import Final
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.script import Script
+from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
+from bench.simulation.random_faults import CALM
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, Setup
+from lab.judges.bad_time import NEEDS_A_TICKET, filled_at
 from lab.judges.belief import Heard, first_messages
 from lab.judges.counting import COUNTING
 from lab.judges.history import Alert, History, Rule, Step
@@ -23,6 +26,9 @@ from lab.writer import Write
 
 ENDED: Final = 90.0
 """Seconds after the last fault in which each alert must end."""
+_WINDOW_EMPTIES: Final = 135.0
+"""Seconds after slow writes until they fill only a quarter of three minutes. That ends their ticket."""
+_OF_BAD_TIMES: Final = {"RaftCommitSlow", "RaftNoLeader"}
 _INVARIANTS: Final = {
     Rule.NEEDS_A_PERSON: Invariant.NEEDLESS,
     Rule.ONLY_ONCE: Invariant.SECOND_NOTIFICATION,
@@ -48,12 +54,24 @@ def needless_notifications(history: History, heard: Sequence[Heard], setup: Setu
         yield Violation(_INVARIANTS[rule], f"{_title(alert)} at {alert.notified:.0f} s, but {why}")
 
 
-def endless_alerts(history: History, raised: Sequence[RaisedAlert]) -> Iterator[Violation]:
-    """Yield each alert that outlasts the repair. One that counts events may do that."""
+def watched_for(script: Script) -> float:
+    """Return for how many seconds the sidecars can run after the operators' last question."""
+    return ENDED + (_WINDOW_EMPTIES if script.slow_disks else 0.0)
+
+
+def endless_alerts(history: History, raised: Sequence[RaisedAlert], bad: Spans) -> Iterator[Violation]:
+    """Yield each alert that outlasts the repair. One that counts events may do that.
+
+    An alert that counts the ``bad`` seconds of a window first needs a calm time. Otherwise, it would end and
+    notify again between two bursts. docs/development/timing.md has these times.
+    """
     repaired = max((each.ended for each in history.absences), default=0.0)
+    is_long = len(bad.starts) > 1 and filled_at(list(bad), NEEDS_A_TICKET * 0.9) is not None
+    calm = dict.fromkeys(_OF_BAD_TIMES, CALM) if is_long else {"RaftCommitSlow": _WINDOW_EMPTIES}
     for alert in raised:
-        if alert.ended > repaired + ENDED and alert.labels.alertname not in COUNTING:
-            yield Violation(Invariant.ENDLESS, f"{alert.labels.alertname}, from {alert.began:.0f} s")
+        name = alert.labels.alertname
+        if alert.ended > repaired + calm.get(name, 0.0) + ENDED and name not in COUNTING:
+            yield Violation(Invariant.ENDLESS, f"{name}, from {alert.began:.0f} s")
 
 
 def _is_routine(script: Script) -> bool:

@@ -77,6 +77,8 @@ class Answer(NamedTuple):
     """The sidecars whose report counts here, including this one."""
     contradictions: tuple[str, ...] = ()
     denies_writes: bool = False
+    calls_blocked: bool = False
+    """A field or a text says that writes are blocked."""
 
     def __str__(self) -> str:
         flags = [name for name in ("quorum_lost", "has_file", "reserved") if getattr(self, name)]
@@ -262,6 +264,7 @@ class _Sidecar(Sidecar):
             reporters=frozenset((self.node, *map(self._name, recent))),
             contradictions=tuple(claims.contradictions(texts)) if texts else (),
             denies_writes=bool(texts) and claims.denies_writes(texts),
+            calls_blocked=health.writes is False or (bool(texts) and claims.calls_blocked(texts)),
         )
 
     def _awake_since(self, node: str, now: float) -> float:
@@ -277,6 +280,9 @@ class _Sidecar(Sidecar):
     def _observed(self, evidence: Evidence, now: float) -> None:
         if isinstance(evidence, _FROM_API) and now in self._api_closed:
             return
+        if isinstance(evidence, _FROM_API) and self.world.script.is_secured:
+            self._observed_by_polls(evidence, now)
+            return
         if isinstance(evidence, ProbeResult) and evidence.round_trip and evidence.kind is ProbeKind.RAFT:
             term, (index, _) = self.raft.state(evidence.peer, now).term, self.raft.log(evidence.peer, now)
             evidence = replace(evidence, term=term, last_log_index=index)
@@ -286,6 +292,20 @@ class _Sidecar(Sidecar):
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
+
+    def _observed_by_polls(self, evidence: Evidence, now: float) -> None:
+        """Take what the API of a secured server shows: no heartbeats, and little without a token."""
+        has_token = now not in self._token_refused
+        if isinstance(evidence, NodeStatus):
+            status = NodeStatus(Role.UNKNOWN, commit_index=evidence.commit_index, heartbeats=False)
+            if has_token or self.world.script.names_leader:
+                leader, address = evidence.leader_id, evidence.leader_address
+                status = replace(status, role=evidence.role, leader_id=leader, leader_address=address)
+            super()._observed(replace(evidence, heartbeats=False) if has_token else status, now)
+            if has_token:
+                self._send_request(now, leads=evidence.role is Role.LEADER)
+        elif has_token and not isinstance(evidence, HeartbeatsAnswered):
+            super()._observed(evidence, now)
 
     def _time(self, now: float) -> float:
         if self._probe and self._clock.was_paused(now):

@@ -10,6 +10,13 @@ from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
+from bench.simulation.bad_times import (
+    proven_writes,
+    slow_or_blocked,
+    without_token,
+    wrong_messages,
+    wrong_views,
+)
 from bench.simulation.needed import endless_alerts, history_of, needless_notifications
 from bench.simulation.operators import Answers
 from bench.simulation.repairs import false_repairs
@@ -18,6 +25,7 @@ from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
 from lab.judges.belief import NOTICED, Effect, Heard, first_messages, too_hopeful, untrue
 from lab.judges.blame import wrong_blame
 from lab.judges.durations import wrong_lengths
+from lab.judges.emergencies import UNKNOWN_FOR
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -46,16 +54,19 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
     """Yield what is wrong in any set-up. Each kind of violation is named for the first one that has it."""
     effects, seen = effects_of(world, history.committing), history_of(world, history.committing)
     yield from _false_oks(history, page_is_due(world, effects))
+    bad, proven = slow_or_blocked(world, effects.outages), proven_writes(world, history, effects.outages)
+    yield from wrong_views(world, history, effects.outages, proven)
     known: set[tuple[Invariant, bool]] = set()
     for setup in SETUPS:
         raised, heard = deliver(history.exports, setup, world.script.seed)
         due = page_is_due(world, effects, _paged(effects.blocked, heard, setup))
         if setup == FASTEST:
-            yield from (*_missing_pages(raised, due), *endless_alerts(seen, raised))
+            yield from (*_missing_pages(raised, due), *endless_alerts(seen, raised, bad))
         found = [
-            *_wrong_beliefs(heard, setup, effects, due),
+            *_wrong_beliefs(world, heard, setup, effects, due),
+            *wrong_messages(world, heard, effects.outages, proven, setup.delay),
             *_untrue_messages(world, heard, setup, effects),
-            *_pages_for_slow_writes(world, heard, setup, effects),
+            *_pages_for_working_writes(world, heard, setup, effects),
             *(
                 Violation(Invariant.WRONG_LENGTH, f"at {message.at:.0f} s: {message} But {why}")
                 for message, why in wrong_lengths(heard, list(effects.outages), setup.delay)
@@ -84,10 +95,12 @@ def _missing_pages(raised: Sequence[RaisedAlert], due: Spans) -> Iterator[Violat
         yield Violation(Invariant.NO_PAGE, f"{start:.1f} to {end:.1f} s", end - start)
 
 
-def _wrong_beliefs(heard: Sequence[Heard], setup: Setup, effects: Effects, due: Spans) -> Iterator[Violation]:
+def _wrong_beliefs(
+    world: World, heard: Sequence[Heard], setup: Setup, effects: Effects, due: Spans
+) -> Iterator[Violation]:
     if not setup.scrape_interval:
         return  # only Prometheus can confirm what a sidecar that is alone suspects
-    outages = Spans((start + WRITES_FAIL + FOLLOWS_WITHIN, end) for start, end in effects.blocked)
+    outages = Spans((start + FOLLOWS_WITHIN, end) for start, end in _serious_outages(world, effects))
     for effect, spans in ((Effect.AT_RISK, due), (Effect.BLOCKED, outages)):
         delivered = ((start + setup.delay - FASTEST.delay + FASTEST.group_wait, end) for start, end in spans)
         for start, end in too_hopeful(heard, effect, delivered):
@@ -102,21 +115,26 @@ def _untrue_messages(
         *effects.strained,
         *world.script.maintenances.values(),
         *world.script.slow_links,
+        *(rule.span for rule in world.script.firewalls if rule.spares_open),
     ]
     for message, why in untrue(heard, effects.blocked, at_risk, setup.delay):
         yield Violation(Invariant.UNTRUE_MESSAGE, f"{message.name} at {message.at:.0f} s, but {why}")
 
 
-def _pages_for_slow_writes(
+def _pages_for_working_writes(
     world: World, heard: Sequence[Heard], setup: Setup, effects: Effects
 ) -> Iterator[Violation]:
-    """Yield each page that has no other reason than writes that are slow, but work."""
-    slow = Spans(span for span, _ in world.script.slow_disks)
+    """Yield each page that has no other reason than slow writes, or a revoked token in a busy cluster."""
+    harmless = {
+        "writes are only slow": Spans(span for span, _ in world.script.slow_disks),
+        "the commits show that writes work": without_token(world) if world.script.writes else Spans(),
+    }
     reasons = effects.blocked.joined(effects.at_risk)
     for page in (each for each in first_messages(heard) if each.labels["severity"] == "critical"):
         lately = Spans([(page.began - setup.delay - NOTICED, page.at)])
-        if slow.common(lately) and not reasons.common(lately):
-            yield Violation(Invariant.NEEDLESS, f"{page.name} at {page.at:.0f} s, but writes are only slow")
+        for why, spans in harmless.items():
+            if spans.common(lately) and not reasons.common(lately):
+                yield Violation(Invariant.NEEDLESS, f"{page.name} at {page.at:.0f} s, but {why}")
 
 
 def effects_of(world: World, committing: Sequence[str]) -> Effects:
@@ -142,7 +160,7 @@ def _paged(outages: Spans, heard: Sequence[Heard], setup: Setup) -> list[Span]:
 def page_is_due(world: World, effects: Effects, paged: Sequence[Span] = ()) -> Spans:
     """Return when a page must fire. The restart time begins again after an outage that has ``paged``."""
     unplanned = effects.at_risk.joined(effects.blocked).without(Spans(world.script.maintenances.values()))
-    serious = [(start + WRITES_FAIL, end) for start, end in effects.blocked]
+    serious = _serious_outages(world, effects)
     for start, end in unplanned:
         since = start
         for began, ended in paged:
@@ -150,6 +168,12 @@ def page_is_due(world: World, effects: Effects, paged: Sequence[Span] = ()) -> S
                 since = ended
         serious.append((since + _tolerated(world, since), end))
     return Spans((start + FOLLOWS_WITHIN, end) for start, end in serious)
+
+
+def _serious_outages(world: World, effects: Effects) -> list[Span]:
+    """Return when outages need a page. Without a token, only a minute without a commit shows one."""
+    blind = without_token(world)
+    return [(start + (UNKNOWN_FOR if start in blind else WRITES_FAIL), end) for start, end in effects.blocked]
 
 
 def _tolerated(world: World, since: float) -> float:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
-from typing import Final
+from math import ceil
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -28,6 +29,8 @@ _REST: Final = 10.0
 """Seconds after the last fault, in which the sidecars have to agree."""
 _LONG_REST: Final = 20.0
 """The same if everything is slow."""
+CALM: Final = 300.0
+"""Seconds of good writes that end an alert about a fault that comes and goes."""
 
 
 class FaultKind(StrEnum):
@@ -67,13 +70,16 @@ class FaultKind(StrEnum):
     TOKEN_REFUSED = "sidecar's token rejected"
     ONLY_SIDECAR = "the only node with a sidecar"
     LASTING_FIREWALL = "lasting firewall"
+    SPARING_FIREWALL = "firewall for new connections"
+    SECURED = "the servers show little without a token, and each probe connects anew"
+    NAMES_LEADER = "the servers name their leader without a token"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
 _SETTINGS: Final = {
     *(FaultKind.THREE_VOTERS, FaultKind.NON_VOTERS, FaultKind.NO_REPORTS, FaultKind.PLAIN_SIDECAR),
     *(FaultKind.WRITES, FaultKind.WRITE_PROBE, FaultKind.NO_STORE, FaultKind.RESTART_TIME),
-    *(FaultKind.SHARED_OVERRIDES, FaultKind.ONLY_SIDECAR),
+    *(FaultKind.SHARED_OVERRIDES, FaultKind.ONLY_SIDECAR, FaultKind.SECURED, FaultKind.NAMES_LEADER),
 }
 """What holds for the whole simulation."""
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
@@ -119,6 +125,13 @@ _FIELDS: Final = {
 """The faults that are only a list of times in the script."""
 
 
+class Bursts(NamedTuple):
+    """A fault that comes and goes: it lasts for ``seconds`` at the start of each ``period``."""
+
+    seconds: float
+    period: float
+
+
 class Fault(Struct, frozen=True):
     """A fault of some nodes from ``span[0]`` to ``span[1]`` seconds. Without nodes, it is a setting.
 
@@ -133,6 +146,15 @@ class Fault(Struct, frozen=True):
     rejects: bool = False
     directions: tuple[str, ...] = ("in", "out")
     seconds: float = 0.0
+    bursts: Bursts | None = None
+
+    def episodes(self) -> list[Fault]:
+        """Return a fault for each of its bursts, or only this fault if it is steady."""
+        if self.bursts is None:
+            return [self]
+        (start, end), (seconds, period) = self.span, self.bursts
+        starts = (start + number * period for number in range(ceil((end - start) / period)))
+        return [replace(self, span=(at, min(at + seconds, end)), bursts=None) for at in starts]
 
     def __str__(self) -> str:
         (start, end), what = self.span, str(self.kind)
@@ -142,6 +164,8 @@ class Fault(Struct, frozen=True):
             return f"{' and '.join(self.nodes)}: {what}"
         if self.seconds:
             what += f", a write takes {self.seconds:g} s"
+        if self.bursts:
+            what += f", for {self.bursts.seconds:g} s of each {self.bursts.period:g} s"
         if self.ports:
             action = "rejects" if self.rejects else "drops"
             what += f" of the first {action} {' and '.join(self.ports)}, {' and '.join(self.directions)}"
@@ -262,7 +286,7 @@ def _circumstances(rng: random.Random, nodes: tuple[str, ...]) -> Iterator[Fault
 def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
     """Return the script with these faults. It ends after ``until`` seconds."""
     script = Script(until=until, seed=seed)
-    for fault in faults:
+    for fault in (episode for each in faults for episode in each.episodes()):
         if fault.kind in _FAILURES:
             _add_failure(script, fault)
         elif fault.kind in _SETTINGS:
@@ -292,6 +316,8 @@ def end_of(faults: Sequence[Fault]) -> float:
     rest = _LONG_REST if kinds & _ALWAYS else _REST
     if kinds >= {FaultKind.CLOCK_STEP, FaultKind.SHARED_OVERRIDES}:
         rest += _MAINTENANCE[1]  # a maintenance from a clock that is ahead starts when a sidecar learns of it
+    if any(fault.bursts for fault in faults):
+        rest += CALM
     return max(fault.span[1] for fault in faults) + BOOT + rest
 
 
@@ -310,13 +336,14 @@ def _fault(rng: random.Random, nodes: Sequence[str], victim: str, earliest: floa
 
 def _add_circumstance(script: Script, fault: Fault) -> None:
     match fault.kind:
-        case FaultKind.FIREWALL | FaultKind.LASTING_FIREWALL:
+        case FaultKind.FIREWALL | FaultKind.LASTING_FIREWALL | FaultKind.SPARING_FIREWALL:
             host, *others = fault.nodes
             ways = [
                 (host, other)[:: 1 if way == "out" else -1] for other in others for way in fault.directions
             ]
+            spares_open = fault.kind is FaultKind.SPARING_FIREWALL
             script.firewalls += [
-                Firewall(source, target, port, fault.rejects, fault.span)
+                Firewall(source, target, port, fault.rejects, fault.span, spares_open)
                 for source, target in ways
                 for port in fault.ports
             ]
@@ -335,7 +362,8 @@ def _add_circumstance(script: Script, fault: Fault) -> None:
         case FaultKind.API_CLOSED:
             script.api_closed[fault.nodes[0]].append(fault.span)
         case FaultKind.TOKEN_REFUSED:
-            script.token_refused[fault.nodes[0]].append(fault.span)
+            for node in fault.nodes:
+                script.token_refused[node].append(fault.span)
 
 
 def _add_setting(script: Script, fault: Fault) -> None:
@@ -359,6 +387,10 @@ def _add_setting(script: Script, fault: Fault) -> None:
             script.restart_time = RESTART_TIME
         case FaultKind.SHARED_OVERRIDES:
             script.shares_overrides = True
+        case FaultKind.SECURED:
+            script.is_secured = True
+        case FaultKind.NAMES_LEADER:
+            script.names_leader = True
 
 
 def _add_failure(script: Script, fault: Fault) -> None:

@@ -9,6 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from bench.shared.simulator.script import NODES, Service
+from bench.simulation.bad_time_scenarios import bad_time_scenario
 from bench.simulation.firewall_scenarios import firewall_scenario
 from bench.simulation.random_faults import (
     INTERRUPTIONS,
@@ -37,8 +38,12 @@ _NOTIFIED: Final = 105.0
 _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE_VOTERS, ())
 
 
-def scenario(seed: int, *, write_faults: bool = False, firewalls: bool = False) -> list[Fault]:
+def scenario(
+    seed: int, *, write_faults: bool = False, firewalls: bool = False, bad_times: bool = False
+) -> list[Fault]:
     """Return the faults and the settings of a simulation. Each option chooses another family."""
+    if bad_times:
+        return bad_time_scenario(seed)
     if firewalls:
         return firewall_scenario(seed)
     if write_faults:

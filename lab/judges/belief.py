@@ -25,8 +25,8 @@ _HANDOVER: Final = 30.0
 
 OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
 _CLAIMING: Final = {*OUTAGES, "RaftQuorumAtRisk"}
-_UNSURE: Final = "Writes may be blocked."
-"""A page with this sentence claims only that the cluster is not well."""
+_UNSURE: Final = re.compile(r"Writes may be blocked\.|Writes work, but may stop")
+"""A page with such a sentence claims only that the cluster is not well."""
 _BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
 """These pages claim no outage, but the person must assume one."""
 _ENDED: Final = re.compile(r"Ended:|That is over|This problem has ended|Writes work again")
@@ -124,7 +124,7 @@ def untrue(
         elif message.says_that_writes_work and outlasts(blocked, message, delay):
             yield message, "it claims a repair, and writes fail"
     for message in (each for each in first_messages(heard) if each.effect and each.name in _CLAIMING):
-        is_sure = message.name in OUTAGES and _UNSURE not in message.summary
+        is_sure = message.name in OUTAGES and not _UNSURE.search(message.summary)
         since = message.at - delay - NOTICED
         if not any(began <= message.at and since <= end for began, end in (blocked if is_sure else not_well)):
             yield message, f"that was not true in the last {delay + NOTICED:g} s"

@@ -2,6 +2,7 @@
 
 import re
 
+from lab.judges.bad_time import CALLS_BLOCKED
 from raft_exporter.health.alerts.notifications import WRITES_WORK
 from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.leader import NO_LEADER
@@ -22,6 +23,11 @@ def _texts(view):
 def denies_writes(view):
     """Return whether the answer of /api/v1/cluster says that no server accepts writes."""
     return not view["health"].get("alone") and any(NO_WRITES in text for text in _texts(view))
+
+
+def calls_blocked(view):
+    """Return whether a text in the answer of /api/v1/cluster states an outage."""
+    return any(CALLS_BLOCKED.search(text) for text in _texts(view))
 
 
 def contradictions(view):

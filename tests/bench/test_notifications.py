@@ -4,6 +4,7 @@ import pytest
 
 from bench.shared.simulator.invariants import Invariant
 from bench.shared.simulator.raft import STEP
+from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from bench.simulation.command import check, run
 from bench.simulation.needed import endless_alerts, history_of, needless_notifications
@@ -37,7 +38,7 @@ def opened(history, label):
 def test_each_notification_needs_a_person(away, problems, broken):
     world = World(script_of([THREE, RESTART_TIME, Fault(FaultKind.KILL, ("n3",), (10, away))], 300, 1))
     history, (raised, heard) = history_of(world, ["n1"] * round(300 / STEP)), deliver(exported(*problems))
-    found = *needless_notifications(history, heard, FASTEST), *endless_alerts(history, raised)
+    found = *needless_notifications(history, heard, FASTEST), *endless_alerts(history, raised, Spans())
     assert [each.invariant for each in found] == broken
 
 

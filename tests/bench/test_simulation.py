@@ -100,7 +100,9 @@ def test_a_seed_determines_the_faults_and_all_reports():
 
 def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     kinds = set()
-    for seed, family in product(range(200), ({}, {"write_faults": True}, {"firewalls": True})):
+    for seed, family in product(
+        range(200), ({}, {"write_faults": True}, {"firewalls": True}, {"bad_times": True})
+    ):
         faults = scenario(seed, **family)
         kinds |= {each.kind for each in faults}
         assert all(each.span[1] < end_of(faults) - 10 for each in faults)

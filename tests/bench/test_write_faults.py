@@ -4,6 +4,7 @@ import pytest
 
 from bench.simulation.command import check, run
 from bench.simulation.random_faults import Fault, FaultKind, end_of
+from lab.delivery.setups import deliver
 from tests.bench.settings import PROBE, RESTART_TIME, THREE, slow_disks
 
 LASTING = 20, 140
@@ -34,3 +35,12 @@ CASES = {
 def test_pages_and_figures_follow_the_writes(case):
     faults = [THREE, PROBE, RESTART_TIME, *CASES[case]]
     assert check(*run(1, faults, end_of(faults))) == []
+
+
+@pytest.mark.slow
+def test_the_ticket_about_slow_writes_ends_about_three_minutes_after_the_repair():
+    """See "Slow writes and slow voters" in docs/development/timing.md."""
+    faults = [THREE, PROBE, slow_disks(1.6, LASTING)]
+    (ticket,) = deliver(run(1, faults, end_of(faults))[1].exports).raised
+    assert ticket.labels.alertname == "RaftCommitSlow"
+    assert 135 < ticket.ended - LASTING[1] < 210

@@ -49,9 +49,8 @@ class Connection:
 
     def ask(self, now: float) -> None:
         """Send the probe, and set the times of its outcome."""
-        reply = self._world.request(
-            *self.way, Service.MAIN_LOOP, now, Kind.PROBE, epoch=self.epoch, until=now + _LONG
-        )
+        service = Service.RAFT if self._world.script.is_secured else Service.MAIN_LOOP
+        reply = self._world.request(*self.way, service, now, Kind.PROBE, epoch=self.epoch, until=now + _LONG)
         self.asked_at = now
         self.answers_at = reply.answered
         self.resets_at = min(reply.reset, self.closes_at)
@@ -176,6 +175,8 @@ class SimulatedProber(Prober[float]):
     ) -> None:
         super().__init__(way[1], (way[1], 7000), TIMING, lambda result: take(result, task.time))
         self.clock, self._world, self._way = task, world, way
+        if world.script.is_secured:
+            self.kind = ProbeKind.TCP
 
     async def _open(self, timing: Timing) -> _Channel:
         opened = self._world.connect(*self._way, Service.RAFT, self.clock.time, timing.timeout)
@@ -185,6 +186,8 @@ class SimulatedProber(Prober[float]):
         return _Channel(Connection(self._world, self._way, self.clock.time), self.clock)
 
     async def _evaluate(self, reply: float) -> None:
+        if self.kind is ProbeKind.TCP:
+            await self._disconnect()
         self._report(Outcome.OK, round_trip=reply, host_age=0.0)
 
 

@@ -56,6 +56,8 @@ class Firewall(NamedTuple):
     port: Service
     rejects: bool
     span: Span
+    spares_open: bool = False
+    """Whether the connections that are already open keep working, as with ``ufw enable``."""
 
 
 def _by_node() -> dict[str, list[Span]]:
@@ -127,6 +129,14 @@ class Script:
     """The nodes whose sidecars have neither the restart time nor the write probe, as after an upgrade."""
     only_sidecar: str = ""
     """If only one node has a sidecar, that node."""
+    is_secured: bool = False
+    """Whether the servers show little to strangers, as Vault does.
+
+    Each probe then opens a new connection, and shows only that the process runs. A sidecar whose token is
+    rejected gets only its node's commit index.
+    """
+    names_leader: bool = False
+    """Whether a secured server also names its leader without a token, as Nomad does."""
 
     @property
     def members(self) -> tuple[str, ...]:

@@ -149,10 +149,13 @@ class World:
             return NEVER
         return arrives
 
-    def firewall(self, source: str, target: str, port: Service, at: float) -> Firewall | None:
-        """Return the rule that stops a connection from ``source`` to a port of ``target``."""
+    def firewall(
+        self, source: str, target: str, port: Service, at: float, *, is_new: bool = False
+    ) -> Firewall | None:
+        """Return the rule that stops an open or a new connection from ``source`` to a port of ``target``."""
         for rule in self.script.firewalls:
-            if rule[:3] == (source, target, port) and rule.span[0] <= at < rule.span[1]:
+            applies = rule[:3] == (source, target, port) and rule.span[0] <= at < rule.span[1]
+            if applies and (is_new or not rule.spares_open):
                 return rule
         return None
 
@@ -168,7 +171,19 @@ class World:
     def reaches(self, source: str, target: str, at: float) -> bool:
         """Return whether the network lets ``source`` use the Raft port of ``target``."""
         is_cut = at in self._links[source, target].cut or at in self._links[target, source].cut
-        return not is_cut and self.firewall(source, target, Service.RAFT, at) is None
+        if is_cut or self.firewall(source, target, Service.RAFT, at):
+            return False
+        rule = self.firewall(source, target, Service.RAFT, at, is_new=True)
+        return rule is None or self._stays_connected((source, target), rule.span[0], at)
+
+    def _stays_connected(self, nodes: tuple[str, str], since: float, at: float) -> bool:
+        """Return whether two nodes have had open connections ``since`` a time.
+
+        The first leader has them with each follower, until one of the two stops. Followers have none with
+        each other.
+        """
+        runs = (self.epoch(node, Service.RAFT, since) == self.epoch(node, Service.RAFT, at) for node in nodes)
+        return NODES[0] in nodes and all(runs)
 
     def works(self, node: str, at: float) -> bool:
         """Return whether the main loop of a node runs."""
@@ -248,7 +263,7 @@ class World:
         began, end, rto, kind = at, at + timeout, _SYN_RTO, Kind.CONNECT
         while at < end:
             at = self.host_paused[source].over(at)
-            rule = self.firewall(source, target, service, at)
+            rule = self.firewall(source, target, service, at, is_new=True)
             there = NEVER if rule and not rule.rejects else self.packet(source, target, at, kind)
             if there < NEVER:
                 back = self.packet(target, source, there, kind + 20)
