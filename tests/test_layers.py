@@ -21,7 +21,17 @@ LAYERS: Final = (
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
 HEALTH: Final = (
-    *("__init__", "alert_timers", "inputs", "history", "voters", "checks", "problems", "verdict"),
+    *(
+        "__init__",
+        "alert_timers",
+        "inputs",
+        "history",
+        "voters",
+        "write_sentences",
+        "checks",
+        "problems",
+        "verdict",
+    ),
     *("maintenance", "outage_watch", "absences", "alerts", "pipeline", "advice"),
 )
 """The steps of health/ in the order of its data flow. A module imports from no later step."""

@@ -3,9 +3,8 @@
 import re
 
 from lab.judges.bad_time import CALLS_BLOCKED
-from raft_exporter.health.alerts.notifications import WRITES_WORK
-from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.leader import NO_LEADER
+from raft_exporter.health.write_sentences import WriteEffect
 
 _NUMBERS = (
     r"needs (?P<quorum>\d+) of its (?P<voters>\d+) voters, and has (?P<voters_online>\d+)",
@@ -22,7 +21,7 @@ def _texts(view):
 
 def denies_writes(view):
     """Return whether the answer of /api/v1/cluster says that no server accepts writes."""
-    return not view["health"].get("alone") and any(NO_WRITES in text for text in _texts(view))
+    return not view["health"].get("alone") and any(WriteEffect.NONE_POSSIBLE in text for text in _texts(view))
 
 
 def calls_blocked(view):
@@ -39,7 +38,7 @@ def contradictions(view):
     for text in _texts(view):
         if NO_LEADER.summary in text and health.get("leader"):
             yield f"{NO_LEADER.summary} stands beside the leader {health['leader']}"
-        for claim, truth in ((NO_WRITES, False), (WRITES_WORK, True)):
+        for claim, truth in ((WriteEffect.NONE_POSSIBLE, False), ("Writes still work", True)):
             if claim in text and health.get("writes") is (not truth):
                 yield f"{claim} stands beside writes={health['writes']}"
         for found in filter(None, (re.search(pattern, text) for pattern in _NUMBERS)):

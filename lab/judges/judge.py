@@ -12,8 +12,8 @@ from lab.judges.history import Rule
 from lab.judges.needed import needless
 from lab.timeline import Span
 from lab.writer import BLOCKED
-from raft_exporter.health.checks.check import NO_WRITES
 from raft_exporter.health.checks.leader import APPLY_STALLED
+from raft_exporter.health.write_sentences import WriteEffect
 
 GRACE = 15.0
 """Seconds for which a server can be away without a page (docs/operations.md)."""
@@ -32,7 +32,7 @@ _TO_RECEIVER = 6.0
 """Seconds from a scrape to its page: an evaluation, and ``group_wait``."""
 
 _AT_RISK = "RaftQuorumAtRisk"
-CLAIMS_OF_NO_WRITES = (NO_WRITES, APPLY_STALLED.effect)
+CLAIMS_OF_NO_WRITES = (WriteEffect.NONE_POSSIBLE, APPLY_STALLED.effect)
 
 
 @dataclass(frozen=True)

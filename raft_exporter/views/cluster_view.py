@@ -22,13 +22,13 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.health.alerts.notifications import suspected_outage
-from raft_exporter.health.alerts.remote import ONLY_API
+from raft_exporter.health.alerts.notifications import about_writes, suspected_outage
+from raft_exporter.health.alerts.remote import reaches_only_api
 from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems.folds import folds_of
+from raft_exporter.health.problems.folds import folds_of, repetitions
 from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
@@ -289,6 +289,8 @@ class CheckView(Struct, frozen=True):
     - ``related``: this problem adds information, so the entry of the most urgent problem mentions it.
     - ``repeated``: this problem adds nothing, so the list omits it.
     """
+    repeats_cause: bool = False
+    """Whether a ``related`` problem names only a cause that its incident's entry has already named."""
 
 
 class BlindSpot(Struct, frozen=True):
@@ -361,6 +363,10 @@ class HealthView(Struct, frozen=True):
 
     Null unless writes work, and a write probe measures them.
     """
+    writes_text: str = ""
+    """A sentence that says whether writes work at present, as the notifications say it."""
+    reaches_only_api: bool = False
+    """Whether the server is on another host, and this sidecar has never reached a Raft port."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -471,6 +477,7 @@ def _health_view(
     keys = [problem.key for problem in current]
     incidents = {key: main_problem(key, keys, missing) for key in keys}
     folds = folds_of(current, incidents, is_blocked=verdict.writes.work is False)
+    repeated = repetitions(current, incidents, folds)
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
@@ -496,6 +503,7 @@ def _health_view(
             # So limit the alert's age to the problem's age.
             alerted_seconds=alerted and min(alerted, since),
             fold=folds.get(problem.key, ""),
+            repeats_cause=problem.key in repeated,
         )
 
     ending = (
@@ -524,7 +532,8 @@ def _health_view(
         )
         for need, checks in health.missing_sources.items()
     )
-    suspects = verdict.alone and not status.doubt.text.startswith(ONLY_API)
+    only_api = reaches_only_api(state, now, is_remote=health.sidecar.is_remote)
+    suspects = verdict.alone and not only_api
     suspected = suspected_outage(state, health.sidecar, notices) if suspects else None
     return HealthView(
         status=status.word,
@@ -543,6 +552,8 @@ def _health_view(
         suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
         failed_writes=failed_writes(state, health, verdict),
         write_latency_seconds=verdict.writes.latency,
+        writes_text=str(about_writes(verdict, state.roster.size)),
+        reaches_only_api=only_api,
     )
 
 

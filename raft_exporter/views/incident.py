@@ -32,6 +32,7 @@ from raft_exporter.health.history.write_periods import (
     union,
     without,
 )
+from raft_exporter.health.write_sentences import in_timeline
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
@@ -300,15 +301,14 @@ def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
     samples. Its end gets one only if it is longer than an ordinary election.
     """
     for start, end in found.blocked:
-        yield start, f"writes are blocked for {_lasted(start, end, until)}"
+        yield start, in_timeline(False, _lasted(start, end, until))
     for start, end in found.unknown:
         if end - start > MAX_GAP:
-            lasted = _lasted(start, end, until)
-            yield start, f"writes may be blocked for {lasted}: no sidecar sees a working leader"
+            yield start, in_timeline(None, _lasted(start, end, until))
     for start, end in union([*found.blocked, *found.unknown]):
         is_blocked = bool(overlapping(found.blocked, start, end))
         if (is_blocked or end - start > SAME) and end < until - MAX_GAP:
-            yield end, "writes work again" if is_blocked else "a sidecar sees a working leader again"
+            yield end, in_timeline(True) if is_blocked else "a sidecar sees a working leader again"
 
 
 def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:

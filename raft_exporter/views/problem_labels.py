@@ -74,7 +74,7 @@ class SteadyTexts:
             form = problem.key, problem.cause, problem.missing, *map(self._state.name_of, problem.members)
             if form not in worded:
                 about = TemplateContext.of(self._state.members, self._state.name_of, sidecar, problem.members)
-                worded[form] = what_is_wrong(problem, about).removesuffix(about.text(problem.check.summary))
+                worded[form] = what_is_wrong(problem, about).cause
             cause = self._causes[form] = worded[form]
             if (text := " ".join(f"{cause} {problem.detail}".split())) or problem.cause:
                 step = problem.cause.name if problem.cause else ""

@@ -10,8 +10,8 @@ from msgspec import Struct
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.folds import RELATED
+from raft_exporter.health.write_sentences import have_failed
 from raft_exporter.views.cluster_view import CheckView, HealthView
-from raft_exporter.views.repetitions import without_repetitions
 from raft_exporter.views.times import duration
 
 MUTED: Final = "muted by an override"
@@ -32,8 +32,8 @@ class ProblemText(Struct, frozen=True):
     stage: str
     text: str
     step: str = ""
-    parts: tuple[str, ...] = ()
-    """The summaries of the other problems of the same incident."""
+    parts: tuple[CheckView, ...] = ()
+    """The other problems of the same incident."""
     waits: bool = False
     """Whether the problem does not notify yet, because its members may only be restarting."""
 
@@ -45,7 +45,7 @@ class ProblemText(Struct, frozen=True):
     @property
     def news(self) -> str:
         """Like ``related``, but without the parts that only repeat ``text``."""
-        return _also(without_repetitions(self.parts, self.text))
+        return _also(part for part in self.parts if not part.repeats_cause)
 
 
 def problem_texts(health: HealthView) -> Iterator[ProblemText]:
@@ -55,9 +55,7 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     confirmed, solved problems, and the reason why the status is unknown.
     """
     if failed := health.failed_writes:
-        yield ProblemText(
-            MEASURED, f"Writes through {failed.through} have failed for {duration(failed.since_seconds)}."
-        )
+        yield ProblemText(MEASURED, have_failed(failed.through, duration(failed.since_seconds)))
     if outage := health.suspected:
         yield ProblemText(SUSPECTED, _text(outage, f"for {duration(outage.since_seconds)}"), outage.action)
     for check in _listed(health.checks, health):
@@ -101,11 +99,11 @@ def _text(check: CheckView, times: str) -> str:
     return f"{words.strip()} ({check.check}, {times})"
 
 
-def _parts(check: CheckView, health: HealthView) -> tuple[str, ...]:
+def _parts(check: CheckView, health: HealthView) -> tuple[CheckView, ...]:
     parts = (each for each in (*health.checks, *health.confirming) if each.incident == check.incident)
-    return tuple(each.summary for each in parts if each.fold == RELATED)
+    return tuple(each for each in parts if each.fold == RELATED)
 
 
-def _also(summaries: Iterable[str]) -> str:
-    text = " ".join(summaries)
+def _also(parts: Iterable[CheckView]) -> str:
+    text = " ".join(part.summary for part in parts)
     return text and f"Also: {text}"

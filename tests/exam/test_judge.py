@@ -9,7 +9,7 @@ from lab.judges.history import Alert, History, Promise, Readback, Replication, R
 from lab.judges.judge import CLAIMS_OF_NO_WRITES
 from lab.timeline import Span
 from lab.writer import Write
-from raft_exporter.health.checks.check import NO_WRITES
+from raft_exporter.health.write_sentences import WriteEffect
 from tests.exam.made_up_histories import END, SERVERS, broken, history, page, ticket
 
 
@@ -58,14 +58,14 @@ def test_a_quiet_history_breaks_no_rule():
     ],
 )
 def test_a_page_about_writes_needs_blocked_writes(failures, routine, right):
-    alerts = [page("RaftQuorumLost", 120, summary=NO_WRITES)]
+    alerts = [page("RaftQuorumLost", 120, summary=WriteEffect.NONE_POSSIBLE)]
     assert broken(history(*failures, routine=routine, alerts=alerts)) == (
         [] if right else [Rule.NO_FALSE_PAGE]
     )
 
 
 def test_a_ticket_about_writes_needs_blocked_writes_too():
-    assert broken(history(alerts=[ticket("RaftCommitStalled", 120, summary=NO_WRITES)])) == [
+    assert broken(history(alerts=[ticket("RaftCommitStalled", 120, summary=WriteEffect.NONE_POSSIBLE)])) == [
         Rule.NO_FALSE_PAGE
     ]
     assert broken(history(alerts=[ticket("RaftCommitSlow", 120)])) == []
@@ -80,7 +80,7 @@ def test_the_judge_knows_how_the_alert_rules_report_blocked_writes(claim):
 
 
 def test_an_outage_of_the_previous_step_excuses_no_page():
-    found = history((SERVERS, 10, 30), alerts=[page("RaftQuorumLost", 70, summary=NO_WRITES)])
+    found = history((SERVERS, 10, 30), alerts=[page("RaftQuorumLost", 70, summary=WriteEffect.NONE_POSSIBLE)])
     assert broken(found) == [Rule.NO_FALSE_PAGE]
 
 

@@ -4,13 +4,13 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
-from raft_exporter.health.alerts.status import STILL_SLOW
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.history.writes import Inference, WriteState
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
 from tests.health.alerts.outages import resolutions
@@ -186,7 +186,7 @@ def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_does_not_blame_i
 def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
     sidecars = ProbingSidecars().all_probes(FAILED).run(42).all_probes(WORKED).run(30).all_probes(FAILED)
     assert sidecars.run(25).view("n2").health.failed_writes == FailedWrites("most servers", 24.5)
-    assert resolutions(sidecars, *PAGE) == {"Writes through most servers fail."}
+    assert resolutions(sidecars, *PAGE) == {NO_ALL_CLEAR}
     assert resolutions(sidecars.all_probes(WORKED).run(3), *PAGE) == {
         "Writes work again, after 25 s. That was the last of 2 outages. All voters work."
     }

@@ -263,4 +263,7 @@ def test_a_ticket_that_was_sent_stays_in_an_outage_without_a_latency_or_a_place(
     sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
     sidecars.run(50).leader = ""
     assert alerts(sidecars.run(35)) == {TICKET, ("no_leader", "")}
-    assert (ticket(sidecars).title, ticket(sidecars).text) == ("Writes are slow.", "No writes are possible.")
+    assert (ticket(sidecars).title, ticket(sidecars).text) == (
+        "Writes keep slowing down or stopping.",
+        "No writes are possible.",
+    )

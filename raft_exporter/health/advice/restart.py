@@ -17,7 +17,7 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
-from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED, STILL_SLOW
+from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL, of_failure
 from raft_exporter.health.checks.check import Restart
@@ -32,6 +32,7 @@ from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
+from raft_exporter.health.write_sentences import STILL_SLOW
 
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
 _NO_RESERVATION: Final = (

@@ -11,7 +11,7 @@ from another host reaches a notification.
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence, Set
-from typing import Final
+from typing import Final, NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import astuple, replace
@@ -23,13 +23,14 @@ from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
-from raft_exporter.health.checks.check import NO_WRITES, Subject
+from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.connections import BLOCKED
 from raft_exporter.health.checks.leader import NO_LEADER, OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import FOLLOWER_LAGGING, PEER_OFFLINE, VOTERS_MISSING, lag_in_words
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
 from raft_exporter.health.history.slow_followers import SlowFollowers
+from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
@@ -38,11 +39,8 @@ from raft_exporter.health.problems.inhibition import whole_of
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Absence
+from raft_exporter.health.write_sentences import WriteEffect, effect_by_record, joined, present_state
 
-WRITES_WORK: Final = "Writes still work"
-_MAY_BE_BLOCKED: Final = "Writes may be blocked."
-_ARE_BLOCKED: Final = "Writes are blocked."
-_NO_TOLERANCE: Final = "The failure tolerance is 0."
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
@@ -52,6 +50,7 @@ The advice is exported in two labels of limited length, and must fit into them.
 """
 _FROM_PROBES: Final = {NODE_ISOLATED, PEER_OFFLINE, QUORUM_AT_RISK, QUORUM_LOST, NO_LEADER, WRITES_UNKNOWN}
 """The checks whose findings are wrong if the sidecar can't reach any Raft port."""
+_NO_RECORD: Final = Writes()
 _RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
@@ -70,6 +69,22 @@ class Notices(Struct, frozen=True):
     problems: tuple[Problem, ...]
     pending: tuple[Problem, ...]
     suspected: tuple[Problem, ...]
+
+
+class WhatIsWrong(NamedTuple):
+    """The sentences that say what is wrong, without details or the effect on writes.
+
+    ``cause`` names the members and why they fail, as in "n2 and n3 are down." ``summary`` is that of the
+    check, as in "The quorum is lost." Either can be empty.
+    """
+
+    cause: str
+    summary: str = ""
+
+    @property
+    def text(self) -> str:
+        """Both parts as one text."""
+        return joined(self.cause, self.summary)
 
 
 def notices_of(
@@ -94,7 +109,7 @@ def notices_of(
             return min(verdict.vote.wait_of(problem), sidecar.restart_time)
         return absences.wait_of(problem, now)
 
-    def finished(problems: Iterable[Problem]) -> list[Problem]:
+    def finished(problems: Iterable[Problem], *, is_suspicion: bool = False) -> list[Problem]:
         found = []
         for problem in problems:
             is_off = problem.disabled or problem.check.name in sidecar.disabled
@@ -102,9 +117,18 @@ def notices_of(
             if problem.check.affects_writes or not is_off:
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 detailed = _with_lag(_with_count(problem, verdict), followers)
+                with_texts = worded(
+                    detailed,
+                    state,
+                    sidecar,
+                    all_problems,
+                    silent,
+                    writes=verdict.writes,
+                    is_suspicion=is_suspicion,
+                )
                 found.append(
                     replace(
-                        worded(detailed, state, sidecar, all_problems, silent),
+                        with_texts,
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_rejoining=_is_rejoining(problem, verdict),
@@ -116,9 +140,7 @@ def notices_of(
     notices = Notices(
         problems=_with_parts([with_writes(problem, verdict, size) for problem in finished(verdict.problems)]),
         pending=tuple(with_writes(problem, verdict, size) for problem in finished(verdict.pending)),
-        suspected=_with_parts(
-            [_if_blocked(_as_suspicion(problem), verdict) for problem in finished(verdict.suspected)]
-        ),
+        suspected=_with_parts(finished(verdict.suspected, is_suspicion=True)),
     )
     if reaches_only_api(state, now, is_remote=sidecar.is_remote):
         return Notices(*(tuple(map(_from_afar, problems)) for problems in astuple(notices)))
@@ -132,7 +154,9 @@ def _from_afar(problem: Problem) -> Problem:
     """
     if problem.check not in _FROM_PROBES:
         return problem
-    return replace(problem, title=ONLY_API, summary=ONLY_API, text="", effect="", step=MOVE_SIDECAR)
+    return replace(
+        problem, title=ONLY_API, summary=ONLY_API, text="", lasting_text="", effect="", step=MOVE_SIDECAR
+    )
 
 
 def _with_count(problem: Problem, verdict: Verdict) -> Problem:
@@ -171,12 +195,19 @@ def worded(
     sidecar: SidecarStatus,
     others: Iterable[Problem] = (),
     silent: Set[str] = frozenset(),
+    *,
+    writes: Writes = _NO_RECORD,
+    is_suspicion: bool = False,
 ) -> Problem:
     """Return a problem with its name, title, summary, text and advice (``step``) filled in.
 
     A page can take over the advice of a ticket among the ``others``. ``silent`` are the members whose
     sidecars do not report. If no sidecar can tell whether the problem has ended, its text names those
     sidecars.
+
+    ``writes`` is the entry of the record of writes, which decides what the texts say about them.
+    ``is_suspicion`` is whether no other sidecar confirms the problem. Its texts then claim only what this
+    sidecar knows.
     """
 
     def about(subject: Problem) -> TemplateContext:
@@ -185,49 +216,69 @@ def worded(
     check, present = problem.check, problem.present
     words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
     what = what_is_wrong(present, words)
+    effect = effect_by_record(_usual_effect(present, is_suspicion=is_suspicion), writes)
     step = present.mixed_step or check.step_for(present.cause, words, abandoned=problem.abandoned)
     explanation = ""
     if ticket := explaining_ticket(present, others):
         if check.name in AFTER_TICKET:
             advice = ticket.check.step_for(ticket.cause, about(ticket), abandoned=ticket.abandoned)
             step = f"{advice} {words.text(AFTER_TICKET[check.name])}"
-        cause = what_is_wrong(ticket, about(ticket))
-        if cause not in what and about(ticket).text(FULL_DISK.summary) not in what:
+        cause = what_is_wrong(ticket, about(ticket)).text
+        if cause not in what.text and about(ticket).text(FULL_DISK.summary) not in what.text:
             # A title that lists the missing voters has no room for a further cause.
             if check.meaning.about_voters:
                 detail = f"{cause} {detail}".strip()
             else:
-                explanation = f" {cause}"
-    history = (
-        _with_update(what_is_wrong(problem, about(problem)), what, check.summary) if problem.latest else what
-    )
+                explanation = cause
+    first = what_is_wrong(problem, about(problem)) if problem.latest else what
+    history = joined(first.text, None if check.affects_writes else effect, _update(first, what))
     if check is NODE_ISOLATED and state.isolated:
         history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}" if len(step) <= _LONG_STEP else step
-    effect = (present.cause and present.cause.effect) or check.effect
     introduced = _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED and problem.blocks_writes:
         detail = "The write probes still fail."
     elif problem.phase is Phase.UNVERIFIED:
-        why, first = _why_unverified(problem, state, silent)
-        detail, effect = f"This is unverified. {why}", effect and _MAY_BE_BLOCKED
-        step = f"{first} whether the problem persists. If it does: {step}"
+        why, verb = _why_unverified(problem, state, silent)
+        detail = f"This is unverified. {why}"
+        step = f"{verb} whether the problem persists. If it does: {step}"
     if sidecar.namespace:
         step = with_pod_command(step, present, state, sidecar)
-    may_lead = present.cause is not None and present.cause.name == MAY_LEAD.name
+    if is_suspicion:
+        history, detail = _as_suspicion(problem, history, detail)
     return replace(
         problem,
         peer_label=problem.peer or introduced.id,
         name=state.name_of(problem.peer) if problem.peer else introduced.name or _new_host(present, sidecar),
-        title=check.title(what, _MAY_BE_BLOCKED if may_lead and check is QUORUM_AT_RISK else effect)
-        + explanation,
-        summary=f"{history}{explanation} {detail}".strip(),
+        title=joined(effect, what.text, explanation),  # a phone shows only the beginning
+        summary=joined(history, explanation, detail),
         text=detail,
-        effect=effect,
+        lasting_text=detail,
+        effect=joined(effect) if check.affects_writes else "",
         step=for_system(step, sidecar.instance),
         part_of=None,
     )
+
+
+def _usual_effect(problem: Problem, *, is_suspicion: bool) -> WriteEffect | None:
+    """Return the effect on writes that a problem proves by itself, without the record of writes."""
+    check, cause = problem.check, problem.cause
+    is_unverified = problem.phase is Phase.UNVERIFIED and not problem.blocks_writes
+    may_lead = check is QUORUM_AT_RISK and cause is not None and cause.name == MAY_LEAD.name
+    is_unconfirmed = is_suspicion and check.meaning.claims_no_majority
+    if (is_unverified and check.affects_writes) or may_lead or is_unconfirmed:
+        return WriteEffect.MAY_BE_BLOCKED
+    return check.effect_for(cause)
+
+
+def _as_suspicion(problem: Problem, summary: str, detail: str) -> tuple[str, str]:
+    """Return the summary and the details of a problem that no other sidecar confirms."""
+    # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
+    # other sidecars do see one, so its summary speaks only for this sidecar.
+    if problem.check is WRITES_UNKNOWN and problem.cause is not OWN_PROBE_FAILS:
+        return "This sidecar can't see a leader.", detail
+    return summary, joined(detail, _SUSPECTED) if problem.check.meaning.claims_no_majority else detail
 
 
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
@@ -249,13 +300,9 @@ def _also_missing(problem: Problem, state: ClusterState) -> str:
     return f"Before that, {state.names_of(gone)} left the cluster." if gone else ""
 
 
-def _with_update(earlier: str, present: str, common: str) -> str:
-    """Return the ``earlier`` description of a problem, followed by "Update:" and the ``present`` one.
-
-    Both can end with the ``common`` sentence, which is not repeated. If nothing is new, there is no update.
-    """
-    news = present.removesuffix(common).strip()
-    return earlier if news in earlier else f"{earlier} Update: {news}"
+def _update(first: WhatIsWrong, present: WhatIsWrong) -> str:
+    """Return "Update:" and the ``present`` cause of a problem. Empty if the ``first`` cause has said that."""
+    return "" if present.cause in first.text else f"Update: {present.cause}"
 
 
 def _has_removed(problem: Problem, state: ClusterState) -> bool:
@@ -285,14 +332,19 @@ def _why_unverified(problem: Problem, state: ClusterState, silent: Set[str]) -> 
     return "The sidecars can't tell yet whether it has ended.", "Check"
 
 
-def what_is_wrong(problem: Problem, about: TemplateContext) -> str:
-    """Return the sentences that name a problem's members and cause, without details or effect on writes."""
-    check = problem.check
+def what_is_wrong(problem: Problem, about: TemplateContext) -> WhatIsWrong:
+    """Return the sentences that name a problem's members and cause.
+
+    The check's summary follows if the check is about the cluster, and the cause only names members.
+    """
+    check, cause = problem.check, problem.cause.summary if problem.cause else ""
+    is_of_cluster, summary = check.subject is Subject.CLUSTER, about.text(check.summary)
     if problem.missing:
-        return f"{problem.missing} {check.summary}" if check.subject is Subject.CLUSTER else problem.missing
-    if problem.members and check.subject is Subject.CLUSTER and not (problem.cause or problem.own):
-        return about.text(f"{{member}} {{is}} unavailable. {check.summary}")
-    return check.text(problem.cause, about)
+        return WhatIsWrong(problem.missing, summary if is_of_cluster else "")
+    if problem.members and is_of_cluster and not (problem.cause or problem.own):
+        cause = "{member} {is} unavailable."
+    names_only_members = is_of_cluster and "{member}" in cause
+    return WhatIsWrong(about.text(cause), summary if names_only_members or not cause else "")
 
 
 def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
@@ -300,47 +352,25 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
 
     ``size`` is the number of voters that the cluster should have.
     """
-    problem = _if_blocked(problem, verdict)
     if problem.check.affects_writes or problem.check.delivery.omits_writes_sentence:
         return problem
-    sentence, effect = if_no_writes(verdict), ""
-    if verdict.writes.work and (quorum := verdict.quorum):
-        behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
-        working = min(quorum.voters_online, quorum.voters - behind)
-        effect, seats = f"{WRITES_WORK}.", max(quorum.voters, size)
-        sentence = f"{WRITES_WORK}, with {working} of {seats} voters." if working < seats else effect
-        if quorum.voters_unknown and quorum.voters_online <= quorum.quorum:
-            sentence += " The failure tolerance may be 0."
-    text = problem.text if problem.phase is Phase.PENDING else f"{problem.text} {sentence}".strip()
-    return replace(problem, text=text, effect=effect)
+    sentence = "" if problem.phase is Phase.PENDING else about_writes(verdict, size)
+    text = joined(problem.text, sentence)
+    if verdict.writes.work:
+        return replace(problem, text=text, lasting_text=text, effect=str(WriteEffect.STILL_WORK))
+    return replace(problem, text=text)
 
 
-def _if_blocked(problem: Problem, verdict: Verdict) -> Problem:
-    """Return a problem whose texts agree with the record of writes, if that says that writes are blocked.
-
-    A check's own sentence about writes is only what that check can prove. For example, "Writes may be
-    blocked" becomes "Writes are blocked". "One more failure stops writes" is out of date, too.
-    """
-    if verdict.writes.work is not False:
-        return problem
-    title, summary, effect = (
-        text.replace(_MAY_BE_BLOCKED, _ARE_BLOCKED)
-        for text in (problem.title, problem.summary, problem.effect)
+def about_writes(verdict: Verdict, size: int) -> str:
+    """Return the sentence that says whether writes work at present. ``size`` is the cluster's full size."""
+    behind = sum(voter.absence is Absence.NOT_FOLLOWING for voter in verdict.voters.values())
+    return present_state(
+        verdict.writes,
+        verdict.quorum,
+        following=(verdict.quorum.voters if verdict.quorum else 0) - behind,
+        size=size,
+        is_total=any(problem.check.effect is WriteEffect.NONE_POSSIBLE for problem in verdict.problems),
     )
-    title = title.replace(QUORUM_AT_RISK.stated_effect, _NO_TOLERANCE)
-    return replace(problem, title=title, summary=summary, effect=effect)
-
-
-def if_no_writes(verdict: Verdict) -> str:
-    """Return a notification's sentence about writes, if the sidecars have no proof that writes work.
-
-    The sentence says that no writes are possible only if a problem shows that. Otherwise, the leader may
-    still accept the writes that reach it directly.
-    """
-    if verdict.writes.work is None:
-        return "It is unknown whether writes work."
-    is_total = any(problem.check.effect == NO_WRITES for problem in verdict.problems)
-    return NO_WRITES if is_total else "Writes through most servers fail."
 
 
 def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float, now: float) -> Problem:
@@ -351,10 +381,10 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
     it.
     """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
-    text = f"{_ISOLATED} {problem.text}".strip()
+    text = joined(_ISOLATED, problem.text)
     # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
     # rules prefer the text of a sidecar that knows the real cause.
-    problem = replace(problem, text=text, cause=None)
+    problem = replace(problem, text=text, lasting_text=text, cause=None)
     return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
 
@@ -368,8 +398,12 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
     candidates = (*notices.problems, *notices.pending)
     isolation = next((each for each in candidates if each.check is NODE_ISOLATED and each.own), None)
     if outage is None and isolation and state.isolated:
-        outage = _as_suspicion(worded(implied_loss(state, sidecar, isolation.since), state, sidecar))
-    return outage and replace(outage, title=outage.title.removesuffix(QUORUM_LOST.summary).strip())
+        outage = worded(implied_loss(state, sidecar, isolation.since), state, sidecar, is_suspicion=True)
+    if outage is None or outage.check is not QUORUM_LOST:
+        return outage
+    about = TemplateContext.of(state.members, state.name_of, sidecar, outage.present.members)
+    # The title leaves out the claim that the quorum is lost, because that is only suspected.
+    return replace(outage, title=joined(outage.effect, what_is_wrong(outage.present, about).cause))
 
 
 def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> bool:
@@ -410,19 +444,3 @@ def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:
     """
     wholes = [problem.key for problem in problems if not problem.muted]
     return tuple(replace(problem, part_of=whole_of(problem.key, wholes)) for problem in problems)
-
-
-def _as_suspicion(problem: Problem) -> Problem:
-    """Return a problem that no other sidecar confirms, with texts that claim only what this one knows."""
-    # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
-    # other sidecars do see one, so its summary speaks only for this sidecar.
-    if problem.check is WRITES_UNKNOWN and problem.cause is not OWN_PROBE_FAILS:
-        return replace(problem, summary=f"This sidecar can't see a leader. {problem.detail}".strip())
-    if not problem.check.meaning.claims_no_majority:
-        return problem
-    return replace(
-        problem,
-        title=_MAY_BE_BLOCKED + problem.title.removeprefix(problem.effect),
-        summary=f"{problem.summary} {_SUSPECTED}",
-        text=f"{problem.text} {_SUSPECTED}".strip(),
-    )

@@ -36,7 +36,7 @@ from raft_exporter.health.alert_timers import (
     SHORTEST_OUTAGE_ALERT,
     WAIT_FOR_DETAILS,
 )
-from raft_exporter.health.alerts.notifications import Notices, if_no_writes
+from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.relapse import awaits_relapse_until
 from raft_exporter.health.alerts.resolution import TEST_ENDED, resolution_of
 from raft_exporter.health.alerts.weight import TextRank, Weight
@@ -267,8 +267,7 @@ class ExportedAlerts:
         """
         problem = series.problem
         if series.inhibited_at == inputs.now:
-            text = problem.text.removesuffix(if_no_writes(verdict)).strip()
-            return series._replace(problem=replace(problem, text=text), resolution="")
+            return series._replace(problem=replace(problem, text=problem.lasting_text), resolution="")
         # The series of the test alert ends at once with the test, so it needs the text for its resolved
         # notification from the start.
         if problem.check is TEST_ALERT:
@@ -481,7 +480,7 @@ def _ended(series: AlertSeries) -> AlertSeries:
     and should prefer a sidecar that still has the problem.
     """
     text = series.problem.text if series.has_ended else _if_it_persists(series.problem)
-    problem = replace(series.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
+    problem = replace(series.problem, phase=Phase.RESOLVED, text=text, lasting_text=text, step=LAST_STEP)
     return series._replace(problem=problem, weight=Weight(series.weight.level, TextRank.ENDED))
 
 

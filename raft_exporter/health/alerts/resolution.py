@@ -12,7 +12,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final
 
-from raft_exporter.health.alerts.notifications import if_no_writes
+from msgspec.structs import replace
+
 from raft_exporter.health.checks import causes, past_summary
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.leader import RECURRING
@@ -22,6 +23,7 @@ from raft_exporter.health.inputs.durations import exactly, rounded_up
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR, WriteEffect, joined, work_again_after
 
 ALL_WELL: Final = "All voters work."
 """The last sentence of a resolved notification if no voter is missing.
@@ -42,7 +44,8 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
     # While writes are not known to work, only an alert about writes gets a text. Any other alert may be about
     # to be inhibited. Its resolved notification is then sent much later, when the text is out of date.
     if not verdict.writes.work:
-        return if_no_writes(verdict) if check.is_about_writes and not verdict.alone else ""
+        last_word = WriteEffect.UNKNOWN if verdict.writes.work is None else NO_ALL_CLEAR
+        return str(last_word) if check.is_about_writes and not verdict.alone else ""
     # A leader that was just elected may fail again, so the text must not claim a repair yet. An alert about
     # writes still gets a text. If only a suspicion has raised that alert, the Prometheus rule keeps it firing
     # only while the ended series has a resolution text.
@@ -52,14 +55,14 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
     if check.affects_writes or outages:
         beginning = _writes_are_back(problem, outages)
     elif check.meaning.doubts_writes:
-        beginning = "The sidecars can see a leader again. Writes work."
+        beginning = joined("The sidecars can see a leader again.", WriteEffect.WORK)
     elif not _is_solved(problem, verdict):
         return ""
     elif check is QUORUM_AT_RISK:
-        beginning = "Writes work."
+        beginning = WriteEffect.WORK
     else:
-        beginning = f"{past_summary(check.name, problem.name)} That is over. Writes work."
-    return " ".join((beginning, *_voters(inputs, verdict)))
+        beginning = joined(past_summary(check.name, problem.name), "That is over.", WriteEffect.WORK)
+    return joined(beginning, *_voters(inputs, verdict))
 
 
 def _writes_are_back(problem: Problem, outages: Sequence[Outage]) -> str:
@@ -68,14 +71,16 @@ def _writes_are_back(problem: Problem, outages: Sequence[Outage]) -> str:
     The text has no length if all sidecars have missed the start, because any figure could be far too short.
     """
     if not outages or not outages[-1].has_start:
-        return "Writes work again."
+        return WriteEffect.WORK_AGAIN
     last = outages[-1]
     if problem.cause is RECURRING:
-        return f"Writes work again. The interruptions went on for {rounded_up(last.end - problem.since)}."
+        return (
+            f"{WriteEffect.WORK_AGAIN} The interruptions went on for {rounded_up(last.end - problem.since)}."
+        )
     seconds = last.end - last.start
     length = exactly(seconds) if last.has_exact_end else rounded_up(seconds + _UNNOTICED)
-    others = f" That was the last of {len(outages)} outages." if len(outages) > 1 else ""
-    return f"Writes work again, after {length}.{others}"
+    others = f"That was the last of {len(outages)} outages." if len(outages) > 1 else ""
+    return joined(work_again_after(length), others)
 
 
 def _is_solved(problem: Problem, verdict: Verdict) -> bool:
@@ -101,8 +106,11 @@ def _voters(inputs: CheckInput, verdict: Verdict) -> Iterator[str]:
     }
     for peer in sorted(missing, key=inputs.name):
         name, cause = inputs.name(peer), cause_of.get(peer)
-        sentence = inputs.about(peer).text(cause.summary) if cause else f"{name} {verdict.voters[peer].why}."
-        yield sentence if "," in sentence else sentence.replace(f"{name} is ", f"{name} is still ", 1)
+        if cause is None:
+            yield f"{name} {verdict.voters[peer].why}."
+        else:
+            # A member that is on its way back has made progress, so "still" does not fit.
+            yield replace(inputs.about(peer), says_still=not cause.is_recovery).text(cause.summary)
     if len(verdict.voters) < inputs.state.roster.size:
         yield f"The cluster has {len(verdict.voters)} of {inputs.state.roster.size} voters."
     elif not verdict.missing:

@@ -28,6 +28,7 @@ from raft_exporter.health.maintenance import all_overrides
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.write_sentences import STILL_SLOW, unknown_because
 
 OK: Final = "ok"
 UNKNOWN: Final = "unknown"
@@ -42,7 +43,6 @@ _SUSPECTED: Final = (
     "Writes may be blocked: no write probe works, and too few other sidecars report to confirm that. Try a "
     "write through another server, and run raft-exporter doctor."
 )
-STILL_SLOW: Final = "Writes have just failed, and are still slow. They may fail again."
 _ASK_OTHERS: Final = "The other sidecars know the cluster: run raft-exporter health beside another server."
 """The advice at a new sidecar that does not know the members, although the other sidecars contact it.
 
@@ -199,7 +199,7 @@ def _doubts_about_writes(
         if not _has_all_possible_proof(state, verdict, now):
             yield from _unknown_voters(state, verdict, notices)
             lacks = "the leader commits and is reachable" if verdict.has_leader else "there is a leader"
-            yield Doubt(f"It is unknown whether writes work: nothing shows that {lacks}.")
+            yield Doubt(unknown_because(lacks))
 
 
 def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:

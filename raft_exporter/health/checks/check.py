@@ -29,6 +29,7 @@ from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import Absence, MemberFaults, Voter
 from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.write_sentences import WriteEffect, joined
 
 _NO_FAULTS: Final = MemberFaults()
 
@@ -37,8 +38,6 @@ SETTLES_IN: Final = 10.0
 
 While a server starts or is unsealed, it passes through several causes within this time.
 """
-
-NO_WRITES: Final = "No writes are possible."
 
 Key: TypeAlias = tuple[str, str]
 """Identifies a problem: the name of its check, and the id of its member (empty for the whole cluster)."""
@@ -193,8 +192,8 @@ class Cause(Struct, frozen=True):
     Only checks about failing writes use it. True: it proves that. False: it does not. None: it proves that
     only if the sidecars of most voters report the problem.
     """
-    effect: str = ""
-    """The sentence about the effect on writes. If it is empty, the ``effect`` of the check applies."""
+    effect: WriteEffect | None = None
+    """The usual effect of this cause on writes. None: that of the check applies."""
     restart_helps: bool = True
     """Whether a restart can repair a problem with this cause.
 
@@ -433,23 +432,22 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     # The fields in this group have the texts that people read in notifications and commands.
     summary: str
-    """What is wrong. ``{member}`` is the name of the member, here and in ``step``."""
+    """What is wrong, without the effect on writes. ``{member}`` is the member, here and in ``step``."""
     solved: str
     """The summary in the past tense."""
     step: str
     """The template of the advice on what to do first, unless the cause has its own advice."""
     causes: tuple[Cause, ...] = ()
     """The causes that the condition can name."""
-    effect: str = ""
-    """The sentence about the effect on writes, such as "Writes hang."
+    effect: WriteEffect | None = None
+    """How the problem usually keeps writes from working, such as "Writes hang."
 
-    Empty if the problem does not affect writes while the cluster has a leader and a quorum.
+    None if the problem does not affect writes while the cluster has a leader and a quorum.
     """
-    stated_effect: str = ""
-    """The last sentence of ``summary``, if that sentence is about writes and the check has no ``effect``.
+    stated_effect: WriteEffect | None = None
+    """What the problem means for writes if it has no ``effect``, such as "One more failure stops writes."
 
-    An example is "One more failure stops writes." The title of a notification moves this sentence to its
-    beginning.
+    It begins the title of a notification, and ends the summary.
     """
     abandoned_step: str = ""
     """Replaces the advice in ``step`` if the cluster was recovered without the member.
@@ -464,24 +462,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     @property
     def headline(self) -> str:
         """The default title of the alert, for use if no sidecar exports a more precise one."""
-        return self.title(self.summary, self.effect)
+        return joined(self.effect_for(None), self.summary)
 
-    def title(self, what: str, effect: str) -> str:
-        """Return the title of a notification: the ``effect`` on writes, and then ``what`` is wrong.
-
-        The effect comes first, because a phone shows only the beginning.
-        """
-        return f"{effect or self.stated_effect} {what.removesuffix(self.stated_effect)}".strip()
-
-    def text(self, cause: Cause | None, about: TemplateContext) -> str:
-        """Return what is wrong: the summary of the cause, or else the summary of the check.
-
-        If the check is about the cluster and the cause names members, the text has both, as in "n3 is down.
-        One more failure stops writes."
-        """
-        own = cause.summary if cause else ""
-        follows = self.subject is Subject.CLUSTER and "{member}" in own
-        return about.text(f"{own} {self.summary}" if follows else own or self.summary)
+    def effect_for(self, cause: Cause | None) -> WriteEffect | None:
+        """Return the usual effect on writes of a problem with this cause. None if its title states none."""
+        return (cause and cause.effect) or self.effect or self.stated_effect
 
     def step_for(self, cause: Cause | None, about: TemplateContext, *, abandoned: bool = False) -> str:
         """Return the first thing that the operator should do for this cause, with placeholders filled in."""

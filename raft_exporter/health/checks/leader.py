@@ -16,7 +16,6 @@ from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
-    NO_WRITES,
     Cause,
     CheckDelivery,
     CheckDetection,
@@ -33,6 +32,7 @@ from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUE
 from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token, servers_reject_certificates
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
+from raft_exporter.health.write_sentences import WriteEffect
 
 _STUCK: Final = 30.0
 """Seconds without progress after which the leader's state machine counts as hung.
@@ -90,7 +90,7 @@ RECURRING: Final = Cause(
     # Writes work between two interruptions, so this cause does not prove that they are blocked. The verdict
     # decides that at each moment.
     blocks_writes=False,
-    effect="Writes fail or hang much of the time.",
+    effect=WriteEffect.OFTEN_BLOCKED,
 )
 PREVENT_ELECTIONS: Final = (
     *(cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP),
@@ -171,7 +171,7 @@ NO_LEADER: Final = HealthCheck(
     solved="The cluster had no leader.",
     step=f"{_SEE_LOGS} If elections fail, check the network between them.",
     condition=_no_leader,
-    effect=NO_WRITES,
+    effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
     causes=(
         _NOT_ACTIVE,
@@ -225,7 +225,7 @@ LEADER_STALLED: Final = HealthCheck(
     "stop may hang. Then keep it stopped (systemctl stop) until its disk works.",
     condition=_leader_stalled,
     subject=Subject.MEMBER,
-    effect=NO_WRITES,
+    effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
     detection=CheckDetection(needs=(MAIN_LOOPS, LEADER), of_leader=True),
     meaning=CheckMeaning(is_stall=True),
@@ -260,7 +260,7 @@ PROBES_FAIL: Final = Cause(
     "Run raft-exporter doctor on {member} and on a follower: it shows the error of the write probe, and the "
     "server log. Do not restart a server without knowing the cause.",
     "The write probes fail, although {member} is the leader.",
-    effect="Writes are blocked.",
+    effect=WriteEffect.BLOCKED,
     restart_helps=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
 SYMPTOMS: Final = (_AUDIT, _API_DOWN, _NO_COMMITS, PROBES_FAIL)
@@ -399,7 +399,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     step=f"{causes.SEE_LOG} If it does not show what blocks the server, restart it {IF_SAFE}.",
     condition=_leader_unresponsive,
     subject=Subject.MEMBER,
-    effect="Writes may be blocked.",
+    effect=WriteEffect.MAY_BE_BLOCKED,
     show_pending=True,
     causes=(
         _AUDIT,
@@ -441,7 +441,7 @@ APPLY_STALLED: Final = HealthCheck(
     step=f"{causes.SEE_LOG} Then restart it {IF_SAFE}, so that another member takes over.",
     condition=_apply_stalled,
     subject=Subject.MEMBER,
-    effect="Writes hang.",
+    effect=WriteEffect.HANG,
     detection=CheckDetection(
         one_sidecar=True,
         needs=(COMMITS,),
@@ -458,8 +458,8 @@ LEADER_DEPOSED: Final = HealthCheck(
     severity=Severity.CRITICAL,
     restart=Restart.NOT_COUNTED,
     raise_after=seconds(20),
-    summary="{member} wrongly claims to be active. Writes to one server fail.",
-    stated_effect="Writes to one server fail.",
+    summary="{member} wrongly claims to be active.",
+    stated_effect=WriteEffect.ONE_SERVER_FAILS,
     solved="{member} wrongly claimed to be active.",
     step=f"Send clients to the other servers. Then restart {{member}} {IF_SAFE}.",
     condition=lambda inputs: [Finding()] if inputs.status and inputs.status.still_active else [],
@@ -484,24 +484,23 @@ _TOKEN_REFUSED: Final = Cause(
     "token_refused",
     "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
     "fix node.api.login.",
-    "The sidecar's token is rejected, so no sidecar can see a leader. Writes may be blocked.",
+    "The sidecar's token is rejected, so no sidecar can see a leader.",
 )
 _REFUSED_BY_ALL: Final = Cause(
     REFUSED_BY_ALL.name,
     f"Try a write. {REFUSED_BY_ALL.step}",
-    "All servers reject the sidecars' token, so no sidecar can see a leader. Writes may be blocked.",
+    "All servers reject the sidecars' token, so no sidecar can see a leader.",
 )
 _CERTIFICATE_EXPIRED: Final = Cause(
     "sidecar_certificate_expired",
     "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
-    "The sidecar's certificate has expired, so no sidecar can see a leader. Writes may be blocked.",
+    "The sidecar's certificate has expired, so no sidecar can see a leader.",
 )
 _UNTRUSTED: Final = Cause(
     "untrusted",
     "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. If it "
     "works, add the new CA to node.api.tls.ca_file on all hosts.",
-    "The sidecar does not trust the server's certificate, so no sidecar can see a leader. Writes may be "
-    "blocked.",
+    "The sidecar does not trust the server's certificate, so no sidecar can see a leader.",
 )
 _REJECTED_CERTIFICATES: Final = causes.of_failure(Failure.UNTRUSTED_CERTIFICATE)
 OWN_PROBE_FAILS: Final = Cause(
@@ -509,7 +508,7 @@ OWN_PROBE_FAILS: Final = Cause(
     "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
     "the write probe. Read the leader's log, and check its disk. Do not restart a server without knowing "
     "the cause.",
-    "The sidecar's write probe fails, and no other sidecar sees writes work. Writes may be blocked.",
+    "The sidecar's write probe fails, and no other sidecar sees writes work.",
 )
 
 
@@ -594,8 +593,8 @@ WRITES_UNKNOWN: Final = HealthCheck(
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
     raise_after=seconds(60),
-    summary="No sidecar can see a leader. Writes may be blocked.",
-    stated_effect="Writes may be blocked.",
+    summary="No sidecar can see a leader.",
+    stated_effect=WriteEffect.MAY_BE_BLOCKED,
     solved="This sidecar could not see a leader.",
     step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
     "server log.",

@@ -14,7 +14,6 @@ from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import causes, connections, size
 from raft_exporter.health.checks.check import (
-    NO_WRITES,
     Cause,
     CheckDetection,
     CheckInput,
@@ -46,6 +45,7 @@ from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.following import following
 from raft_exporter.health.voters.participation import may_be_blocked_here
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, is_rolling_restart
+from raft_exporter.health.write_sentences import WriteEffect
 
 _RELAYED: Final = 10.0
 """Seconds after a sidecar's start until its report can prove that a hung state machine works again.
@@ -268,7 +268,7 @@ COMMIT_STALLED: Final = HealthCheck(
     solved="The leader could not commit entries.",
     step="Check that a majority of the voters is online, and look for slow disks on them.",
     condition=_commit_stalled,
-    effect=NO_WRITES,
+    effect=WriteEffect.NONE_POSSIBLE,
     detection=CheckDetection(one_sidecar=True, needs=(COMMITS,), can_tell=has_commits, of_leader=True),
 )
 

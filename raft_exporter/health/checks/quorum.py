@@ -18,7 +18,6 @@ from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
-    NO_WRITES,
     Cause,
     CheckDelivery,
     CheckDetection,
@@ -37,6 +36,7 @@ from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import NO_INIT, Failure
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
+from raft_exporter.health.write_sentences import WriteEffect
 
 _RESTORE: Final = 18.0
 """Seconds that ``quorum_lost`` waits while a majority installs a snapshot, as after restoring a backup."""
@@ -84,7 +84,6 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
     return replace(cause, step=f"{cause.step} {warning}")
 
 
-_ONE_MORE: Final = "One more failure stops writes."
 _NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
 _PLAN: Final = "Run raft-exporter recovery-plan on another server."
 _INSTEAD: Final = {
@@ -227,7 +226,7 @@ QUORUM_LOST: Final = HealthCheck(
     step="Start the voters that are down. {unseal_too} Then run raft-exporter doctor on {member} to see the "
     f"log, and check the network. {LAST_RESORT}",
     condition=_quorum_lost,
-    effect=NO_WRITES,
+    effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
     causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), connections.BLOCKED),
     meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
@@ -271,8 +270,8 @@ TWO_CLUSTERS: Final = HealthCheck(
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
     raise_after=seconds(10),
-    summary="{member} is in a separate cluster. The data diverges.",
-    stated_effect="The data diverges.",
+    summary="{member} is in a separate cluster.",
+    stated_effect=WriteEffect.DATA_DIVERGES,
     solved="{member} was in a separate cluster.",
     step=causes.OTHER_CLUSTER.step,
     condition=_two_clusters,
@@ -291,7 +290,7 @@ DEPARTED: Final = Cause(
     "Add a voter, or run raft-exporter health if a new server does not vote. If the old one did not leave "
     "on purpose, run raft-exporter doctor on its host. Do not restart any voter until then. "
     + causes.ACCEPT_SIZE,
-    f"A voter left the cluster. {_ONE_MORE}",
+    "A voter left the cluster.",
 )
 _BROKEN_LINK: Final = Cause(
     "broken_link",
@@ -449,8 +448,8 @@ QUORUM_AT_RISK: Final = HealthCheck(
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
     raise_after=lambda thresholds: thresholds.join_grace,
-    summary=_ONE_MORE,
-    stated_effect=_ONE_MORE,
+    summary="",
+    stated_effect=WriteEffect.ONE_MORE_STOPS,
     solved="One more failure would have stopped writes.",
     step=f"{causes.SEE_LOG} Then bring {{it}} back, or copy {{its}} data and replace {{it}}. {_NO_RESTART}",
     condition=_quorum_at_risk,

@@ -24,6 +24,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import COMMIT_TIMES, LEADERS_REPORT, has_timers
 from raft_exporter.health.history.slow_writes import SLOW_FOR
 from raft_exporter.health.inputs.durations import briefly
+from raft_exporter.health.write_sentences import WriteEffect
 
 _OF_DISK: Final = 0.1
 """The share of a write's latency from which a disk explains it.
@@ -174,8 +175,8 @@ COMMIT_SLOW: Final = HealthCheck(
     severity=Severity.WARNING,
     restart=Restart.ANY,
     raise_after=seconds(_COMMITS_SLOW_FOR),
-    summary="Writes are slow.",
-    stated_effect="Writes are slow.",
+    summary="",
+    stated_effect=WriteEffect.SLOW,
     solved="Writes were slow.",
     step="Run raft-exporter doctor on the leader: it shows the load of the host, and the server log. Then "
     "compare the disks of the leader and its followers with iostat -x 1.",

@@ -53,6 +53,8 @@ class TemplateContext(Struct, frozen=True):
     """The first of the members, for a command that takes only one. ``{one}`` is its name, ``{id}`` its id."""
     other_voters: Sequence[Server] = ()
     """The voters that the text is not about. ``{other_hosts}`` lists their hosts, for a command."""
+    says_still: bool = False
+    """Whether ``{is}`` becomes "is still", for a fault that an earlier message has named."""
 
     @classmethod
     def of(
@@ -102,6 +104,8 @@ class TemplateContext(Struct, frozen=True):
         for key, words in asdict(self.profile).items():
             template = template.replace(f"{{{key}}}", str(words))
         grammar = _SEVERAL if len(self.names) > 1 else _ONE
+        if self.says_still:
+            grammar = grammar | {"is": f"{grammar['is']} still"}
         template = " ".join(template.replace("{member}", "{first}", 1).split())
         voters = self.other_voters if "{other_hosts}" in template else ()
         return template.format(

@@ -6,12 +6,15 @@ below it.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE
+from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.problem import Phase, Problem
 
@@ -45,6 +48,31 @@ def folds_of(
             # For example, each server has a problem that says "All servers reject the sidecars' token".
             folds[problem.key] = REPEATED
     return folds
+
+
+def repetitions(
+    problems: Sequence[Problem], incidents: Mapping[Key, Key], folds: Mapping[Key, str]
+) -> set[Key]:
+    """Return the ``RELATED`` problems whose member and cause the entry of their incident has already named.
+
+    For example, "n2 and n3 have a full disk" already says "n3's disk is full". A terminal leaves those out.
+    """
+    named: dict[Key, set[tuple[str, str]]] = defaultdict(set)
+    repeated = set()
+    for problem in sorted(problems, key=lambda each: each.key in folds):
+        if folds.get(problem.key) == REPEATED:
+            continue
+        said, facts = named[incidents[problem.key]], _facts(problem.present)
+        if facts <= said:
+            repeated.add(problem.key)
+        said |= facts
+    return repeated
+
+
+def _facts(problem: Problem) -> set[tuple[str, str]]:
+    """Return each member of a problem, with the name of the cause, or else of the check."""
+    cause = causes.FULL_DISK if problem.check is DISK_FULL else problem.cause
+    return {(peer, (cause or problem.check).name) for peer in problem.members or [""]}
 
 
 def _urgency(problem: Problem) -> tuple[bool, ...]:

@@ -94,7 +94,10 @@ class Problem(Struct, frozen=True, kw_only=True):
     """What is wrong, with the details that this sidecar knows."""
     text: str = ""
     """What a notification says between its title and its advice: the details, and whether writes work."""
+    lasting_text: str = ""
+    """The ``text`` without a sentence that writes fail, for an alert that may be sent after the repair."""
     effect: str = ""
+    """The sentence about writes, as the record of writes confirms it."""
     step: str = ""
     """The advice in the notification: the first thing that the operator should do."""
     muted: bool = False

@@ -11,7 +11,6 @@ from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.cluster.evidence import Role
-from raft_exporter.health.alerts.remote import ONLY_API
 from raft_exporter.health.inputs.durations import briefly
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
@@ -208,7 +207,7 @@ def _head(view: ClusterView, *, in_terminal: bool) -> Text:
         head.append(f", write latency {briefly(seconds)}")
     if node.id is not None and view.members and not any(member.own for member in view.members):
         head.append("\nthis node is not in the Raft configuration", "bold red")
-    if node.isolated and not view.health.unknown.startswith(ONLY_API):
+    if node.isolated and not view.health.reaches_only_api:
         head.append("\nthis node is isolated: it does not reach a majority of the voters", "bold red")
     if not node.up:
         head.append("\nno recent contact with this node", "bold yellow")

@@ -10,6 +10,7 @@ from raft_exporter.health.alert_timers import OUTAGE_HELD
 from raft_exporter.health.alerts.prometheus_series import LAST_STEP
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.alerts.outages import resolutions, without
 from tests.health.sidecars import Sidecars
@@ -124,7 +125,7 @@ def test_an_outage_is_held_from_the_end_of_the_election():
 def test_voters_that_return_without_a_leader_are_no_repair():
     sidecars = without(Sidecars(), "n2", "n3", seconds=10)
     sidecars.dead = set()
-    assert resolutions(sidecars.run(12), "quorum_lost") == {"No writes are possible."}
+    assert resolutions(sidecars.run(12), "quorum_lost") == {NO_ALL_CLEAR}
     assert sidecars["n1"].health.repairs.recent(sidecars.now) is None
 
 

@@ -52,7 +52,7 @@ def test_the_causes_of_a_check_have_different_names_and_complete_texts():
         assert len({each.name for each in check.causes}) == len(check.causes)
         for each in check.causes:
             assert check.step_for(each, about).endswith(".")
-            assert "{" not in check.step_for(each, about) + check.text(each, about)
+            assert "{" not in check.step_for(each, about) + about.text((each or check).summary)
 
 
 @pytest.mark.parametrize("system", ["consul", "nomad", "rqlite", ""])

@@ -26,13 +26,13 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.alerts.notifications import WRITES_WORK
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.write_sentences import WriteEffect
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
     FIVE,
@@ -816,7 +816,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired, tickets
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk", *tickets]
-    assert view.ending[0].effect == f"{WRITES_WORK}."
+    assert view.ending[0].effect == WriteEffect.STILL_WORK
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.delivery.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))

@@ -18,10 +18,10 @@ from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import Remedy, runs
 from raft_exporter.health.advice.restart import restart_advice
-from raft_exporter.health.alerts.notifications import WRITES_WORK
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.write_sentences import WriteEffect
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of
 from tests.cluster.story import (
@@ -77,7 +77,7 @@ def check_conclusions(story):
         assert not needs_nothing
         assert all(not each.if_it_fails for each in found.members)
     if health.writes is not True:
-        assert all(each.effect != f"{WRITES_WORK}." for each in (*health.checks, *health.confirming))
+        assert all(each.effect != WriteEffect.STILL_WORK for each in (*health.checks, *health.confirming))
     if quorum.failure_tolerance is not None:
         assert (quorum.failure_tolerance < 0) == quorum.lost
         assert quorum.failure_tolerance <= max(len(counting) - quorum.quorum, 0)
