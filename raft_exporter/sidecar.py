@@ -20,7 +20,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Suffrage
+from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Sign, Suffrage
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.state import ClusterState
@@ -532,6 +532,7 @@ class Sidecar:
             not_joined=self.health.sidecar.has_not_joined,
             address=opinion.address,
             cluster_id=opinion.cluster_id,
+            removed=self.health.sidecar.api_sign is Sign.REMOVED,
         )
 
     def _set_test_alert(self, active: bool) -> None:

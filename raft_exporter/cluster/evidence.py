@@ -425,6 +425,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     - ``sealed``: the member's sidecar has no report, because its server has been sealed since that sidecar
       started.
     - ``not_joined``: the member's sidecar has no report, because its server has no data.
+    - ``knows_removal``: the member's sidecar has no report, because its server regards itself as removed.
     - ``new_ip``: this is the first result since the member's host name has resolved to a different IP
       address.
     - ``sign`` is why the probe failed, if the error shows that.
@@ -449,6 +450,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     sign: Sign | None = None
     guessed: bool = False
     not_joined: bool = False
+    knows_removal: bool = False
 
 
 class ReportedMember(Struct, frozen=True):
@@ -728,6 +730,7 @@ class Report(Struct, frozen=True, tag=True):
     - ``leads``: it is the leader, and is not a standby. ``follows``: it reports that it is not the leader.
     - ``has_leader``: it leads or follows a leader, so its configuration is current. ``leader`` has that id.
     - ``sealed``: it waits to be unsealed. ``api_down``: its API does not answer its sidecar.
+    - ``starting``: it has not finished starting. False can also mean that the reporter can't tell.
     - ``commit_seconds`` is how long a commit usually took while it led.
 
     These fields are about the reporting sidecar:
@@ -776,6 +779,7 @@ class Report(Struct, frozen=True, tag=True):
 
     The time keeps counting across restarts of that sidecar.
     """
+    starting: bool = False
 
 
 class OtherReport(Struct, frozen=True, tag=True):

@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from raft_exporter.cluster.addresses import at_loopback
+from raft_exporter.cluster.closed_api import ClosedApi
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Report, Server
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.node import Node
@@ -35,7 +36,7 @@ class Stranger(NamedTuple):
 class Identities:
     """Detects when a different server or a proxy answers at a member's address, in place of the member."""
 
-    def __init__(self, node: Node, members: Members) -> None:
+    def __init__(self, node: Node, members: Members, closed_api: ClosedApi) -> None:
         self.strangers: dict[str, Stranger] = {}
         """The different nodes that are confirmed to run at members' addresses, by the id of the member."""
         self.at_loopback: set[str] = set()
@@ -52,8 +53,8 @@ class Identities:
         - This node was recovered with ``peers.json``, and a voter that was left out runs in another cluster.
         """
         self.has_proxy = False
-        """Whether this node's process has ended, but a proxy still accepts connections at its Raft port."""
-        self._node, self._members = node, members
+        """Whether this node's process seems to have ended, but its Raft port still accepts connections."""
+        self._node, self._members, self._closed_api = node, members, closed_api
         self._suspected: dict[str, Stranger] = {}
         self._configured: set[str] = set()
 
@@ -137,7 +138,10 @@ class Identities:
             # A probe of a loopback address reaches this host, not the member's, so it proves nothing.
             return ProbeResult(peer, result.kind, Outcome.LOCAL_ERROR, age=result.age)
         if peer == self._node.id:
-            self.has_proxy = outcome is Outcome.BAD_ANSWER and self._node.has_ended(now)
+            # A Raft port with TLS closes a Raft probe just as a proxy does. So a closed API does not show
+            # that the process has ended if that process has taken part in Raft without its API.
+            runs = result.kind is ProbeKind.RAFT and self._closed_api.has_taken_part
+            self.has_proxy = outcome is Outcome.BAD_ANSWER and self._node.has_ended(now) and not runs
         if result.kind is ProbeKind.SIDECAR or outcome not in {Outcome.OK, Outcome.BAD_ANSWER}:
             return result
         stranger = None if self.is_outsider else self.strangers.get(peer)

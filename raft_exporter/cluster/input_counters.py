@@ -23,5 +23,7 @@ class InputCounters:
     """The number of rejected inputs, by source and reason."""
     up: dict[str, bool | None] = field(default_factory=dict)
     """Whether each source is connected, by name. None: the source is optional, and has never connected."""
+    api_refuses: bool = False
+    """Whether the node's API has refused the last connection, even if that API has never answered."""
     heard: bool = False
     """Whether any source has delivered evidence, other than the identity of the node."""

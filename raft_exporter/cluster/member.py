@@ -54,6 +54,9 @@ FLAPPING_SECONDS = 900.0
 
 _DAY: Final = 86_400.0
 
+_DETECTION: Final = 5.0
+"""Seconds by which the last sign of a closed port can precede the state ``offline`` that it causes."""
+
 _PROBED_LOG: Final = 2.0
 """Seconds for which a probed log index takes precedence over a lower one that the node reports itself."""
 
@@ -129,7 +132,9 @@ class Member:
         self.is_replaced = False
         """Whether a new voter has joined since this member failed."""
         self.knew_removal_at = NEVER
-        """For a removed member: when its sidecar last reported that the server regards itself as removed."""
+        """When the server last regarded itself as removed, according to a sidecar without a usable report."""
+        self.starting_at = NEVER
+        """When the member's own sidecar last reported that the server has not finished starting."""
         self.port_answered = False
         """Whether a probe of any sidecar has ever got a reaction from the member's Raft port.
 
@@ -269,6 +274,11 @@ class Member:
         return sum(each > at for each in {*self._failures, self._failed_at})
 
     @property
+    def failed_with_closed_port(self) -> bool:
+        """Whether the member's Raft port was closed in its last failure, so that its process had ended."""
+        return max(self._refused_at, self.ended_at) >= self._failed_at - _DETECTION > NEVER
+
+    @property
     def first_failure_at(self) -> float:
         """When the oldest of the member's last four failures began, or :data:`NEVER` without a failure."""
         return min(list(self._failures)[-_FLAPPING:], default=NEVER)
@@ -372,6 +382,11 @@ class Member:
         if status.log_index is not None:
             self.add_own_log(status.log_index, None, at)
 
+    def add_process(self, at: float, thresholds: Thresholds) -> None:
+        """Record a contact with this node that other members prove, although it sends no status."""
+        self.evidence.process_at = max(self.evidence.process_at, at)
+        self._add_process_contact(at, thresholds, forgeable=False)
+
     def add_disconnect(self, at: float) -> None:
         """Record that this node's process has closed its connection to the sidecar.
 
@@ -466,6 +481,7 @@ class Member:
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sealed_at = at if result.sealed else NEVER
             self.not_joined_at = at if result.not_joined else NEVER
+            self.knew_removal_at = at if result.knows_removal else self.knew_removal_at
             return
         # A probed member has a port. If its Raft address lacks one, the port comes from the setting
         # ``peers``.
@@ -866,7 +882,8 @@ class Member:
         refused probe.
         """
         evidence = self.evidence
-        alive_at = max(evidence.reported_at, evidence.status_at, self._own_sidecar_contact_at)
+        own_at = max(evidence.status_at, evidence.process_at)
+        alive_at = max(evidence.reported_at, own_at, self._own_sidecar_contact_at)
         if alive_at - self._first_bad_answer_at >= thresholds.suspect_after:
             # The member runs, but its port now rejects the probes, for example after a new certificate.
             evidence.path_proven = False

@@ -15,6 +15,7 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
+from raft_exporter.cluster.closed_api import ClosedApi
 from raft_exporter.cluster.departures import OwnKnowledge, departed_voters
 from raft_exporter.cluster.evidence import (
     Configuration,
@@ -28,6 +29,7 @@ from raft_exporter.cluster.evidence import (
     NodeIdentity,
     NodeStatus,
     OtherReport,
+    Outcome,
     ProbeKind,
     ProbeResult,
     Report,
@@ -109,7 +111,8 @@ class ClusterState:
         self.overrides: dict[str, Override] = {}
         """The active overrides, by member. They change the shown state, never the detected one."""
         self.mutes = Mutes()
-        self.identities = Identities(self.node, self.members)
+        self.closed_api = ClosedApi()
+        self.identities = Identities(self.node, self.members, self.closed_api)
         self._static = tuple(static)
         self._host_name = ""
         self._held_configuration: Configuration | None = None
@@ -171,6 +174,7 @@ class ClusterState:
         transitions, self.members.changes = self.members.changes, []
         heartbeats = self.heartbeat_source(now)
         self._update_isolation(now, heartbeats)
+        self.closed_api.update(now, is_closed=self.is_api_closed)
         self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1
@@ -278,6 +282,7 @@ class ClusterState:
             has_leader=self._has_leader(now),
             sealed=self.is_sealed(self.node.id, now),
             api_down=self.is_api_down,
+            starting=self.is_starting(self.node.id, now),
             address=self.node.address,
             cluster_id=self.recent_opinion(now).cluster_id,
             leader=self.node.leader_id if self._has_leader(now) else "",
@@ -496,6 +501,20 @@ class ClusterState:
             return received.report.sealed
         return now - self.members[peer].sealed_at < self.thresholds.suspect_after
 
+    def is_starting(self, peer: str, now: float) -> bool:
+        """Return whether a member's server has not finished starting, according to its own sidecar.
+
+        A server that opens no port during its start looks like a stopped one, and the result is false.
+        """
+        if peer == self.node.id:
+            return self.closed_api.is_starting(now)
+        return now - self.members[peer].starting_at < self.thresholds.gone_after
+
+    @property
+    def is_api_closed(self) -> bool:
+        """Whether the API of the node refuses connections."""
+        return self.inputs.api_refuses or self.node.closed_since is not None
+
     @property
     def is_api_down(self) -> bool:
         """Whether the API of the node does not answer."""
@@ -603,10 +622,11 @@ class ClusterState:
             self.inputs.rejected["report", "not_a_member"] += 1
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
+        reporter.starting_at = now if report.starting else NEVER
         if reporter.removed:
             # The reporter was removed from the cluster, so its report is based on an old Raft configuration.
-            # Only two parts of the report are used: which members are muted there, and whether the reporter's
-            # server knows that it was removed.
+            # Only three parts of the report are used: which members are muted there, whether the reporter's
+            # server is starting, and whether it knows that it was removed.
             self.mutes.take(report, self.expected, now)
             if report.assessment and (report.reporter, Sign.REMOVED) in report.assessment.signs:
                 reporter.knew_removal_at = now
@@ -622,6 +642,9 @@ class ClusterState:
                 reporter.add_own_log(log.index, log.term, now - report.age - log.age)
             for relayed in report.member_logs:
                 self._take_log(relayed, now - report.age)
+            if report.leader == self.node.id:
+                # A follower keeps naming a dead leader for up to three times the HeartbeatTimeout.
+                self.closed_api.add_part(now - report.age - 3 * self.thresholds.heartbeat_timeout)
             self._take_names(report)
             self.members.add_replacements(report.assessment.signs if report.assessment else ())
             self._find_removals(now)
@@ -702,6 +725,8 @@ class ClusterState:
         if result.peer == self.node.id and self.node.role is Role.LEADER and _has_grown(member, result.term):
             # The node has a newer term than the one in which it led, so its role is outdated.
             self._set_role(Role.UNKNOWN)
+        if member is self.own and result.kind is not ProbeKind.SIDECAR:
+            self._take_own_probe(member, result, now)
         result = self.identities.as_evidence(result, now)
         member.add_probe(result, now, self.thresholds)
         if result.other_id and self.identities.other_id(result.peer):
@@ -709,6 +734,17 @@ class ClusterState:
         main_loop_answered = result.kind is ProbeKind.RAFT and result.round_trip is not None
         if main_loop_answered and result.peer == self.node.id and self.node.role is Role.LEADER:
             self.node.leader_contact_at = max(self.node.leader_contact_at, now - result.age)
+
+    def _take_own_probe(self, own: Member, result: ProbeResult, now: float) -> None:
+        """Use a probe of this node's Raft port to tell what a server with a closed API is doing.
+
+        A port with TLS closes the probe without an answer. That counts as a contact only with other evidence
+        that the node runs, which is usually its status. Without an API, its part in Raft is that evidence.
+        """
+        self.closed_api.add_probe(result, now)
+        is_opaque = (result.kind, result.outcome) == (ProbeKind.RAFT, Outcome.BAD_ANSWER)
+        if is_opaque and not result.other_id and self.closed_api.takes_part(now):
+            own.add_process(now - result.age, self.thresholds)
 
     def _take_heartbeats(self, heartbeats: HeartbeatsAnswered, now: float) -> None:
         member = self.members.get(heartbeats.peer)
@@ -851,6 +887,10 @@ class ClusterState:
     def _take_log(self, log: MemberLog, now: float) -> None:
         if member := self.members.get(log.peer):
             member.add_relayed_log(log, now, self.thresholds)
+        if log.peer == self.node.id and not log.repeated_for:
+            # The leader relays a position only if the member's statistics are new. In an idle cluster, they
+            # differ in the last contact. The autopilot's "healthy" is no such proof: it outlasts a stop.
+            self.closed_api.add_part(now - log.age)
 
     def _set_role(self, role: Role) -> None:
         if self.node.set_role(role):

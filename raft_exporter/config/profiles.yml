@@ -11,7 +11,8 @@ vault: &vault
   remove_peer: run vault operator raft remove-peer {id} on another server
   join: On {member}, run vault operator raft join with the leader's URL, and unseal {it} if necessary.
   rejoin: change node_id, start it, run vault operator raft join, and unseal it
-  start: Start {member}, and unseal {it} if necessary. If that fails, run raft-exporter doctor there to see the log.
+  # A starting Vault opens no port, and so looks like a stopped one. Each step to start it must be harmless for both.
+  start: Start {member}, and unseal {it} if necessary. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
   boot: start it and unseal its server
   with_keys: ", with the unseal keys ready"
@@ -31,12 +32,12 @@ vault: &vault
   when:
     <<: &seals
       unseal_keys:
-        start: Start {member} and unseal {it}. If that fails, run raft-exporter doctor there to see the log.
+        start: Start {member} and unseal {it}. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
         unseal: Unseal {member}.
         needs_keys: true
         after_start: Unseal each server.
       auto_unseal:
-        start: Start {member}. If that fails, run raft-exporter doctor there to see the log, and check that the seal is reachable.
+        start: Start {member}. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log, and check that the seal is reachable.
         start_if_down: Start {it} if necessary.
         boot: start it
         with_keys: ""
@@ -130,7 +131,7 @@ dapr: *no_recovery
 
 # In Kubernetes, these words replace those of each system. Nobody can start a pod, or keep it stopped.
 pod:
-  start: Find out why the server in {member} is not running. If its log ends without an error, describe the pod.
+  start: Find out why the server in {member} is not running. If it is still starting, wait. If its log ends without an error, describe the pod.
   start_if_down: "{unseal_too}"
   instead:
     "Run kill -9 on the server process of {member}, so": "Delete the pod of {member}, so"
@@ -145,6 +146,8 @@ pod:
     "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, run raft-exporter doctor there, and repair the network.": >-
       Check the pod of {member}, its node, and the network policies.
     "Check network and power: open the console of the other voters. If a host is off, {boot}.": Check the pods of the other voters, and their nodes.
+    "Run raft-exporter doctor there to see whether the start makes progress, and when systemd will end it.": >-
+      Read the log, and check that no liveness probe ends the start.
     "Check the service on {member}.": Read the log of {member}.
     "Check power and network of {member}.": Check the pod of {member}.
     ", and start {it} if not.": "."

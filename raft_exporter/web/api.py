@@ -297,9 +297,12 @@ class Handlers:
         view = self._parts.view()
         own = next((each.id for each in view.members if each.own), None)
         if own is None:
-            causes = (f"{each.summary} {each.action}" for each in view.health.checks)
+            causes = [f"{each.summary} {each.action}" for each in view.health.checks]
             expected = "expected a member of the cluster next to this sidecar, found none."
-            raise web.HTTPNotFound(reason=one_line(" ".join([expected, *causes])))
+            elsewhere = "For an answer, run this command on another server, with the name of this one."
+            raise web.HTTPNotFound(
+                reason=one_line(" ".join([expected, *causes, *[elsewhere] * bool(causes)]))
+            )
         return own
 
     def _member(self, name: str) -> str:

@@ -130,7 +130,9 @@ def proxy_answers(exam):
     """A proxy accepts the connections for a dead server, and the other sidecars restart without a store."""
     cluster, server = exam.cluster, exam.follower()
     what = f"kill {server.name}, and let a proxy accept its connections"
-    with outage(exam, what, "A proxy or another program", server) as named:
+    # A Raft port with TLS closes a probe as the proxy does. Only that of Vault and OpenBao answers it.
+    words = "A proxy or another program" if server.has_seal else "has a closed API"
+    with outage(exam, what, words, server) as named:
         server.kill()
         command = [sys.executable, "-c", _PROXY, server.host, str(server.raft_port)]
         proxy = Process("proxy", [*server.on_host, *command], cluster.home / "proxy.log")

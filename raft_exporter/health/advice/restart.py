@@ -35,6 +35,10 @@ from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 from raft_exporter.health.write_sentences import STILL_SLOW
 
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
+_STARTING: Final = (
+    "has not finished starting, and a restart would begin the start again. Run raft-exporter doctor there. "
+    "If the start makes no progress, stop the server: a stopped one gets a yes."
+)
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
 )
@@ -154,13 +158,16 @@ class _Restart:
     def _reasons(self) -> Iterator[str]:
         """Yield the reasons against the restart.
 
-        1. A node that the cluster has removed may always restart.
+        1. A server that is starting may not restart. Any other node that the cluster has removed may.
         2. If the sidecar can't judge the restart, the result has only that reason.
         3. Another member may have to restart first.
         4. A server that runs must be able to unseal afterwards.
         5. The restart must not interrupt the transfer of a snapshot.
         6. The cluster must be able to do without the member, if it is a voter that may be in use.
         """
+        if self.state.is_starting(self.peer, self.now):
+            yield for_system(f"{self.state.name_of(self.peer)} {_STARTING}", self.health.sidecar.instance)
+            return
         if self.state.was_removed and self.peer == self.state.node.id:
             return
         if cannot_tell := next(self._why_it_cannot_tell(), ""):

@@ -42,7 +42,7 @@ _POD_MAY_BE_GONE: Final = {
 
 ``kubectl exec`` and ``kubectl logs`` can then fail, and the pod's events show more.
 """
-_SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.name}
+_SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.name, causes.API_CLOSED.name}
 
 _NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 """A valid name of a pod or a namespace. It needs no quotes in a shell."""

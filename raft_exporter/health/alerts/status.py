@@ -226,6 +226,8 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:
         return Doubt(about.text(f"{NOT_JOINED.summary} {NOT_JOINED.step}"))
+    if sidecar.node_failure == KNOWS_REMOVAL.name:
+        return Doubt(about.text(f"{KNOWS_REMOVAL.summary} {KNOWS_REMOVAL.step} {_ASK_OTHERS}"))
     if sidecar.is_sealed:
         if sidecar.introduction.is_down:
             return Doubt(about.text(f"{SEALED.summary} {SEALED.step} {_ASK_OTHERS}"))

@@ -24,7 +24,7 @@ SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
 _SEE_LOGS: Final = "Run raft-exporter doctor on {member} and on the leader to see their logs."
 KEEP_DATA: Final = "Do not remove members or delete data."
 ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
-_HANG: Final = "for a paused process, memory pressure or a hung disk"
+_HANG: Final = "for overload, a pause, low memory or a hung disk"
 
 REFUSED: Final = Cause("refused", "{start}", "{member} {is} down.")
 FIREWALL: Final = Cause(
@@ -55,6 +55,12 @@ FROZEN: Final = Cause(
     f"Run raft-exporter doctor on {{member}}, and check {_HANG}. Then restart {{it}} {IF_SAFE}.",
     "{member} {is} hung.",
 )
+STARTING: Final = Cause(
+    "starting",
+    "Do not restart {member}: the start would begin again. Run raft-exporter doctor there to see whether the "
+    "start makes progress, and when systemd will end it.",
+    "{member} {has} not finished starting.",
+)
 STOPPED_AFTER_STALL: Final = Cause(
     "stopped_after_stall",
     "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. After "
@@ -77,6 +83,15 @@ PROXY: Final = Cause(
     "Check whether {member} {is} running, and start {it} if not.",
     "A proxy or another program answers in place of {member}.",
 )
+API_CLOSED: Final = Cause(
+    "api_closed",
+    f"{SEE_LOG} {{start_if_down}}",
+    "{member} {has} a closed API, and may be down.",
+)
+"""The cause for a member whose Raft port closes the probes, while nothing shows that the member runs.
+
+A port with TLS does that, and so does a proxy in front of a dead server.
+"""
 STRANGER: Final = Cause(
     "stranger",
     "Find out which server has the address of {member}. If it is a replacement, let it join, and remove the "
@@ -141,12 +156,13 @@ DISK_WAS_FULL: Final = Cause(
 NO_ENTRIES: Final = Cause(
     "no_entries",
     "On {member}, check for a full or hung disk (df, iostat -x 1), and for the loss of large packets "
-    "(ping -M do -s 1472 to the leader). If both look fine, run raft-exporter doctor there.",
+    "(ping -M do -s 1472 to the leader). If both look fine, run raft-exporter doctor there to check for "
+    "overload.",
     "{member} {is} not receiving log entries.",
 )
 CRASHES: Final = Cause(
     "crashes",
-    f"{SEE_LOG} Fix the panic or the OOM kill. {{start_if_down}}",
+    "Run raft-exporter doctor on {member} to see the log, and check for overload. {start_if_down}",
     "{member} {keeps} going offline.",
 )
 SNAPSHOT: Final = Cause(
@@ -191,9 +207,9 @@ OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values(), NO_POD)
 
 OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
-    *(MAY_LEAD, FIREWALL, REPLACED, STOPPED_AFTER_STALL, *OBSERVED),
+    *(MAY_LEAD, FIREWALL, REPLACED, STOPPED_AFTER_STALL, STARTING, API_CLOSED, *OBSERVED),
 )
-"""The causes that :func:`why_offline` can return."""
+"""The causes of a member that is offline. :func:`why_offline` returns all except ``STARTING``."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
 """The causes that :func:`why_lost` can return."""
 
@@ -233,7 +249,7 @@ def _other_names_resolve(inputs: CheckInput) -> bool:
 
 
 def details(inputs: CheckInput, peers: Collection[str]) -> str:
-    """Return up to two sentences about these members' addresses: a new one, or a name that fails in DNS."""
+    """Return up to two sentences about these members: a new address, a name that fails in DNS, or a crash."""
     sentences = []
     for peer in sorted(peers, key=inputs.name):
         if address := new_address(inputs, peer):
@@ -242,7 +258,18 @@ def details(inputs: CheckInput, peers: Collection[str]) -> str:
         elif observers := inputs.signs.get((peer, Sign.UNRESOLVED)):
             host = host_of(inputs.state.members[peer].server.address)
             sentences.append(f"{host} does not resolve on {inputs.state.names_of(observers)}.")
-    return " ".join(sentences[:2])
+    return " ".join([*sentences, *crash_sentences(inputs, peers)][:2])
+
+
+def crash_sentences(inputs: CheckInput, peers: Collection[str]) -> list[str]:
+    """Return a sentence about those of these members that keep going offline with a closed Raft port.
+
+    Only they may have crashed. A server that is paused or lacks CPU time goes offline with an open port.
+    """
+    members = ((peer, inputs.state.members[peer]) for peer in peers)
+    closed = [peer for peer, each in members if each.is_flapping(inputs.now) and each.failed_with_closed_port]
+    text = "{member} closed {its} Raft port, so look for a panic or an OOM kill."
+    return [inputs.about(*closed).text(text)] if closed else []
 
 
 def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
@@ -250,6 +277,8 @@ def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
     state, member = inputs.state, inputs.state.members[peer]
     if member.detected.state is State.RECOVERING:
         return RETURNING
+    if (peer, Sign.REMOVED) in inputs.signs:
+        return REMOVED  # such a server also calls itself sealed, but no key unseals it
     if state.is_sealed(peer, inputs.now):
         return SEALED
     if new_address(inputs, peer):
@@ -283,7 +312,10 @@ def _by_probe(inputs: CheckInput, peer: str) -> Cause | None:
         # The caller has already handled a member that is reported as sealed. So if that sidecar reports, the
         # cause is a proxy. If it does not, the cause is unknown.
         is_told = member is state.own or state.reports.own_report(peer, state.thresholds, inputs.now)
-        return PROXY if is_told or not inputs.sidecar.profile.has_seal else None
+        if inputs.sidecar.profile.has_seal:
+            return PROXY if is_told else None
+        # A port that has never answered the Raft probe may be the member's own, and only require TLS.
+        return PROXY if member.evidence.path_proven else API_CLOSED
     if may_lead(inputs, peer):
         return MAY_LEAD
     if participation.runs_but_refuses(inputs.voter_input, member):
@@ -319,14 +351,17 @@ def new_address(inputs: CheckInput, peer: str) -> str:
 def may_lead(inputs: CheckInput, peer: str) -> bool:
     """Return whether a hung voter may be the leader, while this node can't tell who leads.
 
-    The voter is not the leader in two cases:
+    The voter is not the leader in three cases:
 
+    - It has not finished starting.
     - Another sidecar names a different leader, or reports none.
     - Any log has changed since the voter began to hang. That shows a failover, because a new leader adds an
       entry.
     """
     member = inputs.state.members[peer]
     if inputs.leader.exists is not None or not (member.is_voter and member.hangs):
+        return False
+    if inputs.state.is_starting(peer, inputs.now):
         return False
     if any(
         each.leader not in {"", peer} or each.assessment.leaderless
@@ -384,6 +419,8 @@ def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
     member, absence = inputs.state.members[peer], inputs.voters[peer].absence
     if peer in inputs.voter_input.unlisted:
         return UNLISTED
+    if inputs.state.is_starting(peer, inputs.now):
+        return STARTING
     # A voter that keeps going offline usually has the absence ``REPEATED``. It does not if all other voters
     # have gone offline too, because ``standing.py`` takes that for rolling restarts. But a rolling restart
     # never loses the quorum. So while the quorum is lost, such a voter counts as crashing anyway.
@@ -403,9 +440,13 @@ def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
         cause = why_offline(inputs, peer)
         is_down = cause in {REFUSED, STOPPED_AFTER_STALL}
         return FULL_DISK if is_down and peer in inputs.faults.full_disk else cause
+    return _why_lost_while_running(inputs, peer)
+
+
+def _why_lost_while_running(inputs: CheckInput, peer: str) -> Cause | None:
     if may_lead(inputs, peer):
         return MAY_LEAD
     if cause := of_disk(inputs, peer):
         return cause
-    is_online = member.detected.state is State.ONLINE
+    is_online = inputs.state.members[peer].detected.state is State.ONLINE
     return NO_ENTRIES if is_online and peer in inputs.faults.without_entries else None

@@ -84,7 +84,9 @@ def _in_state(inputs: CheckInput, states: Collection[State]) -> Iterator[Finding
         ):
             continue
         cause = None
-        if causes.may_lead(inputs, peer):
+        if inputs.state.is_starting(peer, inputs.now):
+            cause = causes.STARTING
+        elif causes.may_lead(inputs, peer):
             cause = causes.MAY_LEAD
         elif detected.state in {State.OFFLINE, State.RECOVERING}:
             cause = causes.why_offline(inputs, peer)
@@ -187,12 +189,13 @@ PEER_STALLED: Final = HealthCheck(
     summary="{member} is running, but its Raft is stalled.",
     solved="{member} was stalled.",
     step="Run raft-exporter doctor on {member}. If it is installing a snapshot, do not restart it. "
-    "Otherwise, look for a hung disk: iostat -x 1.",
+    "Otherwise, look for overload or a hung disk.",
     condition=_peer_stalled,
     subject=Subject.MEMBER,
     show_pending=True,
     causes=(
         causes.FROZEN,
+        causes.STARTING,
         causes.STOPPED_AFTER_STALL,
         causes.MAY_LEAD,
         *causes.CATCHING_UP,
@@ -292,7 +295,8 @@ VOTERS_MISSING: Final = HealthCheck(
 def _flapping(inputs: CheckInput) -> Iterator[Finding]:
     for peer, member in inputs.state.members.items():
         if member.is_flapping(inputs.now):
-            yield Finding(peer=peer, detail="That happened four times in 15 minutes, or five times in 45.")
+            how_often = "That happened four times in 15 minutes, or five times in 45."
+            yield Finding(peer=peer, detail=" ".join([how_often, *causes.crash_sentences(inputs, [peer])]))
         elif inputs.sidecar.restart_time and _crashes_daily(inputs, member):
             yield Finding(peer=peer, detail="That happened four times within a day.")
 
@@ -307,8 +311,8 @@ def _crashes_daily(inputs: CheckInput, member: Member) -> bool:
 
 
 _WHY_OFFLINE: Final = (
-    "Run raft-exporter doctor on {member} to look for a panic or an OOM kill. "
-    "Otherwise, check the CPU, disk and network. Planned restarts need no action."
+    "Run raft-exporter doctor on {member} to see the log. Then check for overload, and check the disk and "
+    "the network. Planned restarts need no action."
 )
 """The advice for a member that keeps going offline. The reason can be a crash, a hang or the network."""
 PEER_FLAPPING: Final = HealthCheck(
@@ -419,8 +423,8 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     raise_after=seconds(15),
     summary="{member} is lagging behind the leader.",
     solved="{member} was lagging behind the leader.",
-    step=f"{causes.SEE_LOG} Check its disk, CPU and network. If it is installing a snapshot, do not "
-    "restart it.",
+    step=f"{causes.SEE_LOG} Check for overload, and check its disk and network. If it is installing a "
+    "snapshot, do not restart it.",
     condition=_follower_lagging,
     subject=Subject.MEMBER,
     causes=(*causes.CATCHING_UP, causes.MOVED),
@@ -496,8 +500,8 @@ LEADER_UNSTABLE: Final = HealthCheck(
     raise_after=seconds(0),
     summary="The leader keeps changing.",
     solved="The leader kept changing.",
-    step="Run raft-exporter doctor on the last leader to see why it stepped down. Then check its CPU, disk "
-    "and network.",
+    step="Run raft-exporter doctor on the last leader to see why it stepped down. Then check for "
+    "overload, and check its disk and network.",
     causes=(_LEADERS_STOP,),
     condition=_leader_unstable,
 )

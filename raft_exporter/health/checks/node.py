@@ -35,7 +35,7 @@ from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
-from raft_exporter.health.voters.standing import Absence
+from raft_exporter.health.voters.standing import Absence, Standing
 
 _UNSAVED: Final = 100_000
 """The number of log entries since the last snapshot above which a node seems to take no snapshots.
@@ -342,6 +342,22 @@ _OWN_CERTIFICATE: Final = Cause(
 )
 
 
+_VOTES_WITHOUT_API: Final = Cause(
+    "votes_without_api",
+    "Run raft-exporter doctor on {member} to see the log, and compare the API's port with node.api.url. If "
+    f"the server does not open its API, restart it {IF_SAFE}.",
+    "{member} still votes, but its API is closed.",
+)
+
+
+def _votes_without_api(inputs: CheckInput) -> bool:
+    """Return whether this node counts as a voter, or leads, although its API refuses connections."""
+    voter = inputs.voters.get(inputs.state.node.id or "")
+    counts = voter is not None and voter.standing is Standing.COUNTS
+    takes_part = voter is not None and voter.takes_part and inputs.state.closed_api.takes_part(inputs.now)
+    return inputs.state.is_api_closed and (counts or takes_part)
+
+
 def _source_down(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the sidecar gets no data from a source, although its server is not down."""
     own, down = inputs.state.own, _down_sources(inputs)
@@ -355,6 +371,8 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
         if servers_reject_certificates(inputs):
             cause = _REJECTED_BY_SERVERS[inputs.sidecar.api_sign]
         yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
+    elif _votes_without_api(inputs):
+        yield Finding(cause=_VOTES_WITHOUT_API)
     elif down:
         cause = _API_FAILURES.get(inputs.sidecar.node_failure)
         why = f" ({inputs.sidecar.node_error})" if inputs.sidecar.node_error else ""
@@ -378,6 +396,7 @@ SOURCE_DOWN: Final = HealthCheck(
         *_BAD_CERTIFICATES.values(),
         *_REJECTED_BY_SERVERS.values(),
         _OWN_CERTIFICATE,
+        _VOTES_WITHOUT_API,
     ),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),

@@ -51,7 +51,13 @@ _PROMOTION: Final = 45.0
 """Seconds that a removed server gets to join again and become a voter, in addition to ``raise_after``."""
 
 _NO_CRASH: Final = frozenset(
-    {causes.SEALED, causes.HOST_SILENT, causes.FIREWALL, *causes.of_failure(Failure.MEMBERSHIP)}
+    {
+        causes.SEALED,
+        causes.STARTING,
+        causes.HOST_SILENT,
+        causes.FIREWALL,
+        *causes.of_failure(Failure.MEMBERSHIP),
+    }
 )
 """The causes of a missing voter that the advice for a crash loop does not repair, such as a seal.
 
@@ -99,7 +105,7 @@ A cluster without a quorum has no leader, and can't add or remove members.
 _MAY_BE_GONE: Final = {
     *(causes.REFUSED, causes.HOST_SILENT, causes.UNRESOLVED, causes.NO_POD, causes.PROXY),
     *(causes.MOVED, causes.FROZEN, causes.MAY_LEAD, causes.CRASHES, causes.STOPPED_AFTER_STALL),
-    causes.UNLISTED,
+    *(causes.UNLISTED, causes.API_CLOSED),
 }
 """The causes that can mean that a voter never returns. Their advice ends with ``LAST_RESORT``."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
@@ -116,6 +122,7 @@ _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
 SHORT_STEPS: Final[dict[Cause | None, str]] = {
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
+    causes.STARTING: "Do not restart {member}.",
     causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
     causes.NO_POD: "Find out why Kubernetes does not run {member}.",
@@ -126,6 +133,7 @@ SHORT_STEPS: Final[dict[Cause | None, str]] = {
 _UNTIL: Final = {
     causes.REPLACED: "Do not restart {others} until that is done.",
     causes.REMOVED: "Do not restart {others}.",
+    causes.STARTING: "Keep {others} running.",
     causes.SNAPSHOT_LOOP: "Do not restart {others} during the transfers.",
 } | dict.fromkeys(
     (causes.BEHIND, causes.LOG_UNKNOWN, causes.RETURNING),

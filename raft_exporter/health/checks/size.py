@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.roster import FAULT_TOLERANT, Roster
 from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
@@ -63,12 +64,14 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     # server that is not online (it has an alert of its own), is still catching up, or has an override.
     arriving = {*inputs.failing, *inputs.trends.log.returning, *state.overrides}
     waiting = [peer for peer in non_voters if peer in opinion.future_voters and peer not in arriving]
+    # A server that regards itself as removed never becomes a voter, so the finding does not wait for it.
+    may_vote = [peer for peer in non_voters if (peer, Sign.REMOVED) not in inputs.signs]
     if configured is not None:
         if 0 < voters < configured:
             yield _after_promotion(inputs, waiting, _count(inputs, f" instead of {configured}", non_voters))
     elif waiting:
         yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
-    elif state.is_member and inputs.leader.exists and arriving.isdisjoint(non_voters):
+    elif state.is_member and inputs.leader.exists and arriving.isdisjoint(may_vote):
         # Yield nothing if another sidecar reports ``peer_offline`` for a failed voter that was removed: that
         # problem already explains the missing voter. This sidecar may not find that problem itself. If it
         # started after the removal, it knows only that the voter has left.

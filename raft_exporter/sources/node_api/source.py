@@ -200,6 +200,7 @@ class NodeSource(Poller):
             await self._ask_slow_leader(patience)
             raise NodeError("timeout", f"no complete answer within {patience:g} s") from None
         self._answered.set()
+        self._inputs.api_refuses = False
         if adapter.refused_token:
             self.keeper.refused()
         leads = any(isinstance(each, NodeStatus) and each.role is Role.LEADER for each in evidence)
@@ -241,6 +242,7 @@ class NodeSource(Poller):
     def _failed(self, error: NodeError) -> None:
         was_closed = self.failure == "refused"
         super()._failed(error)
+        self._inputs.api_refuses = self.failure == "refused"
         if was_closed and not error.refused and not self._sealed:
             # The previous poll found the port closed, and this one has failed for a different reason. Report
             # the lost status again, without ``refused``, so that the process stops counting as ended.

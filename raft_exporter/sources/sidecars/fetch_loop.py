@@ -104,7 +104,9 @@ class FetchLoop(ABC):
         self._failures += 1
         host_age = 0.0 if host_answered else None
         result = ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age)
-        self._take(replace(result, sealed=node.is_sealed, not_joined=node.not_joined))
+        self._take(
+            replace(result, sealed=node.is_sealed, not_joined=node.not_joined, knows_removal=node.removed)
+        )
 
     async def _rest(self, began: float) -> None:
         """Wait until the next request is due. The last one began at ``began``.

@@ -106,6 +106,8 @@ class _Node(Struct):
     server_version: str = ""
     leaderless_seconds: _Age | None = None
     """The seconds since the node last had a leader. Sidecars before version 0.8.0 do not send it."""
+    starting: bool = False
+    """The server has not finished starting. Sidecars before version 0.10.0 do not send it."""
 
 
 class _Server(Struct, omit_defaults=True):
@@ -371,6 +373,7 @@ def encode(
             has_leader=report.has_leader,
             sealed=report.sealed,
             api_down=report.api_down,
+            starting=report.starting,
             follows=report.follows,
             log=None if report.log is None else _Log(**asdict(report.log)),
             cluster_id=report.cluster_id,
@@ -435,6 +438,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         has_leader=node.has_leader,
         sealed=node.sealed,
         api_down=node.api_down,
+        starting=node.starting,
         follows=node.follows,
         log=None if node.log is None else ReportedLog(**asdict(node.log)),
         muted=tuple((row.id, row.seconds) for row in muted),

@@ -30,6 +30,8 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     address: Annotated[str, Meta(max_length=1024)] = ""
     """The Raft address that the server advertises. Only an active server reports it."""
     cluster_id: Annotated[str, Meta(max_length=256)] = ""
+    removed: bool = False
+    """Whether the server regards itself as removed. Sidecars before version 0.10.0 do not send it."""
 
     @property
     def is_sealed(self) -> bool:

@@ -27,6 +27,7 @@ STEPS = {
     # check or cause: what must be true, and the words that make the step depend on it
     "frozen": ("the verdict proves that the quorum stays", ALLOWED),
     "not_applying": ("the verdict proves that the quorum stays", ALLOWED),
+    "votes_without_api": ("the verdict proves that the quorum stays", ALLOWED),
     "cant_forward": ("the verdict proves that the quorum stays", ALLOWED),
     "audit": ("the verdict proves that the quorum stays", ALLOWED),
     "api_down": ("the verdict proves that the quorum stays", ALLOWED),

@@ -120,7 +120,7 @@ def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
     assert story.result("n1") == ("offline", "refused")
     assert story.rows()["n1"].refusals > 1
     story.run(35.0, closes, *ALL[1:])
-    assert causes(story)["peer_offline n1"] == "proxy"
+    assert causes(story)["peer_offline n1"] == "api_closed"  # the port has never answered otherwise
 
 
 @pytest.mark.parametrize(("late", "found"), [(6.0, "departed"), (20.0, "refused")])
