@@ -299,10 +299,9 @@ class Handlers:
         if own is None:
             causes = [f"{each.summary} {each.action}" for each in view.health.checks]
             expected = "expected a member of the cluster next to this sidecar, found none."
-            elsewhere = "For an answer, run this command on another server, with the name of this one."
-            raise web.HTTPNotFound(
-                reason=one_line(" ".join([expected, *causes, *[elsewhere] * bool(causes)]))
-            )
+            if causes:  # their advice can depend on the very answer that is missing here
+                causes.append("For an answer, run this command on another server, with the name of this one.")
+            raise web.HTTPNotFound(reason=one_line(" ".join([expected, *causes])))
         return own
 
     def _member(self, name: str) -> str:
