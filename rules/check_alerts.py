@@ -10,9 +10,10 @@ from raft_exporter.health.alert_timers import PAGE_RANGE
 from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
-from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.views.discovery import RUNBOOK_PATH
 
 _GROUP_SIZE: Final = 20

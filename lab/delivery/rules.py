@@ -12,8 +12,9 @@ from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity
-from raft_exporter.health.checks.leader import NO_LEADER, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 
 EVALUATION_INTERVAL: Final = 5
 _RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 150.0}

@@ -158,6 +158,8 @@ class NodeStatus(Struct, frozen=True, tag=True):
     - ``applying_for`` is the number of seconds for which the state machine has been in one call.
     - ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have
       to become active, and that can fail.
+    - ``commit_age``: the seconds since the last sign that the leader commits. Only a source that can't read
+      ``commit_index`` sets it.
     """
 
     role: Role
@@ -178,6 +180,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     still_active: bool = False
     applying_for: float = 0.0
     standby: bool = False
+    commit_age: float | None = None
 
     @property
     def log_index(self) -> int | None:

@@ -22,7 +22,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
+from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
@@ -42,6 +42,7 @@ from raft_exporter.health.checks.members import (
 from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.log_lag import LogHistory
 from raft_exporter.health.history.trends import Trends, probed_writes
 from raft_exporter.health.history.write_periods import SAMPLE_INTERVAL
@@ -296,6 +297,9 @@ class HealthChecks:
             commits_nothing=(COMMIT_STALLED.name, "") in self.findings.firing,
             outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
             other_outage_at=self.ledger.last_fired(_besides_unresponsive, now),
+            outage_page_at=self.exported.outage_at,
+            has_page=self.exported.has_page,
+            doubts_writes=(WRITES_UNKNOWN.name, "") in self.findings.firing,
         )
 
     def _faults(self, voter_input: VoterInput) -> MemberFaults:
@@ -343,6 +347,7 @@ class HealthChecks:
             self._unix_offset,
             woke_at=state.woke_at,
             reported_starts=_outage_starts(state, verdict),
+            can_judge=_can_judge_writes(state, verdict),
         )
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
@@ -465,6 +470,15 @@ class HealthChecks:
 def _besides_unresponsive(problem: Problem) -> bool:
     """Return whether a problem says that writes fail or may fail, and is not ``leader_unresponsive``."""
     return problem.check.affects_writes and problem.check is not LEADER_UNRESPONSIVE
+
+
+def _can_judge_writes(state: ClusterState, verdict: Verdict) -> bool:
+    """Return whether an unknown state of writes is a fact about the cluster, and not only about this host.
+
+    That is not so if this node is cut off or removed, or if it is down and no other sidecar reports.
+    """
+    is_down = state.own is not None and state.own.detected.state is State.OFFLINE
+    return not _cut_off_by(state, verdict) and not (is_down and len(verdict.vote.recent) == 1)
 
 
 def _outage_starts(state: ClusterState, verdict: Verdict) -> Iterator[float]:

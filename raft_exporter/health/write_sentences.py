@@ -60,7 +60,7 @@ def effect_by_record(usual: WriteEffect | None, writes: Writes) -> WriteEffect |
     """Return the effect to state for a problem, given its ``usual`` effect and the record of writes."""
     if usual and writes.work is False:
         return _WHILE_BLOCKED.get(usual, usual)
-    return usual
+    return WriteEffect.MAY_STOP if writes.may_stop and usual in _OUTAGES else usual
 
 
 def present_state(writes: Writes, quorum: Quorum | None, *, following: int, size: int, is_total: bool) -> str:

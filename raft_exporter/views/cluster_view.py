@@ -506,6 +506,7 @@ def _health_view(
             repeats_cause=problem.key in repeated,
         )
 
+    may_still_fail = verdict.writes.work is False or health.writes.unproven.is_lacking
     ending = (
         replace(
             view(problem),
@@ -520,8 +521,8 @@ def _health_view(
             notifies_in_seconds=0.0,
         )
         for problem in health.ending(now)
-        # While writes still fail, do not show an earlier problem of the same outage as solved.
-        if verdict.writes.work is not False or not problem.check.affects_writes
+        # While writes still fail, or may, do not show an earlier problem of the same outage as solved.
+        if not (may_still_fail and problem.check.affects_writes)
     )
     blind = (
         BlindSpot(

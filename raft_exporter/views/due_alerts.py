@@ -15,9 +15,9 @@ from typing import Final, NamedTuple
 from raft_exporter.health.alert_timers import GROUP_WAIT, OUTAGE_HELD
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import Span, union, without
 from raft_exporter.health.problems.inhibition import is_inhibited
 from raft_exporter.views.periods import Period, overlapping, pause_at

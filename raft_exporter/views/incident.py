@@ -18,10 +18,10 @@ from msgspec.structs import replace
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import (
     MAX_GAP,
     SAMPLE_INTERVAL,

@@ -25,10 +25,11 @@ from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_o
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.connections import BLOCKED
-from raft_exporter.health.checks.leader import NO_LEADER, OWN_PROBE_FAILS, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import FOLLOWER_LAGGING, PEER_OFFLINE, VOTERS_MISSING, lag_in_words
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
+from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.history.slow_followers import SlowFollowers
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.inputs.introduction import PresumedMember
@@ -276,7 +277,7 @@ def _as_suspicion(problem: Problem, summary: str, detail: str) -> tuple[str, str
     """Return the summary and the details of a problem that no other sidecar confirms."""
     # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
     # other sidecars do see one, so its summary speaks only for this sidecar.
-    if problem.check is WRITES_UNKNOWN and problem.cause is not OWN_PROBE_FAILS:
+    if problem.check is WRITES_UNKNOWN and problem.cause not in SEE_LEADER:
         return "This sidecar can't see a leader.", detail
     return summary, joined(detail, _SUSPECTED) if problem.check.meaning.claims_no_majority else detail
 

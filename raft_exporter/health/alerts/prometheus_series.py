@@ -42,9 +42,9 @@ from raft_exporter.health.alerts.resolution import TEST_ENDED, resolution_of
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput, Key, Subject
-from raft_exporter.health.checks.leader import OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.problems.inhibition import INHIBITING, is_inhibited, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -147,7 +147,7 @@ class ExportedAlerts:
 
         The sidecar delays an alert if only another sidecar knows its details. See :func:`_awaits_details`.
         """
-        self._outage_at = NEVER
+        self.outage_at = NEVER
         """When this sidecar last exported the alert of an outage, apart from the wait for a relapse."""
         self._blind_at: float | None = None
         """When this sidecar was last blind: it was starting, or lacked the reports of most voters."""
@@ -209,7 +209,7 @@ class ExportedAlerts:
             for key, series in present.items()
         }
         if any(each.problem.check.affects_writes and now <= each.held_until for each in self.series.values()):
-            self._outage_at = now
+            self.outage_at = now
         self.fires_until = {key: until for key, until in self.fires_until.items() if until > now}
         for key, series in self.series.items():
             until = awaits_relapse_until(series.problem, notices, writes) if series.is_delivered else NEVER
@@ -224,6 +224,13 @@ class ExportedAlerts:
         """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts."""
         series = {key: _with_doubt(each, verdict, inputs.now) for key, each in self.series.items()}
         self.series = {key: self._with_texts(each, inputs, verdict) for key, each in series.items()}
+
+    @property
+    def has_page(self) -> bool:
+        """Whether this sidecar exports a page, even one whose problem has ended. The test alert is none."""
+        return any(
+            each.problem.pages and each.problem.check is not TEST_ALERT for each in self.series.values()
+        )
 
     def has_suspected(self, now: float) -> bool:
         """Return whether this sidecar has lately suspected an outage that too few others confirmed.
@@ -302,7 +309,7 @@ class ExportedAlerts:
         earlier = self.series.get(problem.key)
         # Just after an outage, ``quorum_at_risk`` gets no series if its voters are on their way back. A page
         # that Alertmanager has already sent keeps its series.
-        ends_outage = problem.is_rejoining and now - self._outage_at < QUIET_AFTER_OUTAGE
+        ends_outage = problem.is_rejoining and now - self.outage_at < QUIET_AFTER_OUTAGE
         is_over = ends_outage and not (earlier and earlier.is_delivered)
         if problem.waits_for or is_over:
             return None

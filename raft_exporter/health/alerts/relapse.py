@@ -1,7 +1,10 @@
-"""Keeps the page about an outage open until the write probes show that writes are really back.
+"""Keeps the page about an outage open until there is proof that writes are really back.
 
 Writes often fail again during a repair. For example, they work for 30 s, and then the next server stops. The
 pager should get one page for both outages, and must not hear that writes work in the middle of the second.
+
+The cause of an outage can also vanish with its only witness. For example, only the leader's sidecar sees that
+a follower hangs, and that sidecar dies. The state of writes is then unknown, which is no repair.
 
 An open page can inhibit the next one. So the wait ends as soon as a different page is in sight.
 """
@@ -20,11 +23,24 @@ from raft_exporter.health.problems.problem import Problem
 def awaits_relapse_until(page: Problem, notices: Notices, writes: WriteRecord) -> float:
     """Return until when the alert of a problem stays, in case writes fail again. ``NEVER`` if it need not.
 
-    The alert stays until the write probes have worked for ``CALM``, and then for the usual ``OUTAGE_HELD``.
+    The alert stays until the write probes have worked for ``CALM``, and while the record can't tell whether
+    writes work. Then it stays for the usual ``OUTAGE_HELD``.
     """
-    if not page.check.is_about_writes or _is_other_page_near(page, notices, writes):
+    if not page.check.is_about_writes:
         return NEVER
-    return writes.outages.measured_until + CALM + OUTAGE_HELD
+    calm_at = NEVER if _is_other_page_near(page, notices, writes) else writes.outages.measured_until + CALM
+    unknown_at = NEVER if _is_other_page_due(page, notices) else writes.unproven.lacked_at
+    return max(calm_at, unknown_at) + OUTAGE_HELD
+
+
+def _is_other_page_due(page: Problem, notices: Notices) -> bool:
+    """Return whether a different page fires, or one about an outage is pending.
+
+    A pending warning about the failure tolerance does not count, because any repair has one for a moment.
+    """
+    outages = (each for each in notices.pending if each.check.affects_writes)
+    problems = (*notices.problems, *notices.suspected, *outages)
+    return any(each.pages and not each.waits_for and each.key != page.key for each in problems)
 
 
 def _is_other_page_near(page: Problem, notices: Notices, writes: WriteRecord) -> bool:

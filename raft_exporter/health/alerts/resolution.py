@@ -55,7 +55,7 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
     if check.affects_writes or outages:
         beginning = _writes_are_back(problem, outages)
     elif check.meaning.doubts_writes:
-        beginning = joined("The sidecars can see a leader again.", WriteEffect.WORK)
+        beginning = joined("The sidecars can check the cluster again.", WriteEffect.WORK)
     elif not _is_solved(problem, verdict):
         return ""
     elif check is QUORUM_AT_RISK:
@@ -68,9 +68,12 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
 def _writes_are_back(problem: Problem, outages: Sequence[Outage]) -> str:
     """Return that writes work again, with the length of the last of the ``outages`` that the alert covers.
 
-    The text has no length if all sidecars have missed the start, because any figure could be far too short.
+    The text has no length if all sidecars have missed the start or the end, because any figure could be far
+    too short. If the page has said that writes still work, they are not back, but have never stopped.
     """
-    if not outages or not outages[-1].has_start:
+    if not outages and problem.effect == WriteEffect.MAY_STOP:
+        return WriteEffect.WORK
+    if not outages or not (outages[-1].has_start and outages[-1].has_end):
         return WriteEffect.WORK_AGAIN
     last = outages[-1]
     if problem.cause is RECURRING:

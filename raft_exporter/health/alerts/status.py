@@ -19,9 +19,9 @@ from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.remote import CANT_JUDGE, reaches_only_api
 from raft_exporter.health.checks.causes import MAY_LEAD, NOT_JOINED, SEALED
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.checks.leader import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import KNOWS_REMOVAL, NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.maintenance import all_overrides

@@ -10,7 +10,7 @@ from enum import IntEnum
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.verdict.verdict import Verdict
 
 

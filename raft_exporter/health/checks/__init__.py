@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.health.checks import leader, members, node, quorum, slow_writes
+from raft_exporter.health.checks import leader, members, node, quorum, slow_writes, writes_unknown
 from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
@@ -20,7 +20,7 @@ CHECKS: Final = (
     leader.APPLY_STALLED,
     leader.LEADER_DEPOSED,
     quorum.QUORUM_AT_RISK,
-    leader.WRITES_UNKNOWN,
+    writes_unknown.WRITES_UNKNOWN,
     members.PEER_OFFLINE,
     members.PEER_STALLED,
     members.REPLICATION_STALLED,

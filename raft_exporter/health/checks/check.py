@@ -107,6 +107,12 @@ class CheckInput:
     """
     other_outage_at: float = NEVER
     """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
+    outage_page_at: float = NEVER
+    """When the page about an outage was last open. That page outlasts its problem by 20 s or more."""
+    has_page: bool = False
+    """Whether any page is open."""
+    doubts_writes: bool = False
+    """Whether the check ``writes_unknown`` fired at the last update."""
 
     @cached_property
     def status(self) -> NodeStatus | None:

@@ -1,8 +1,4 @@
-"""The checks of the leader: the cluster has none, or the leader accepts no writes. Each of them pages.
-
-``writes_unknown`` is here too: it pages if no sidecar can tell whether there is a leader, or whether a
-failing write probe speaks for the cluster.
-"""
+"""The checks of the leader: the cluster has none, or the leader accepts no writes. Each of them pages."""
 
 from __future__ import annotations
 
@@ -13,7 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Role, Sign
-from raft_exporter.cluster.states import DOWN, NEVER, Reason, State
+from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
     Cause,
@@ -29,7 +25,6 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
-from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token, servers_reject_certificates
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.write_sentences import WriteEffect
@@ -38,16 +33,6 @@ _STUCK: Final = 30.0
 """Seconds without progress after which the leader's state machine counts as hung.
 
 Even a busy state machine applies an entry within this time.
-"""
-
-
-_NEW_SIDECAR: Final = 35.0
-"""Seconds until ``writes_unknown`` fires at a sidecar that does not know the members of its cluster yet."""
-_NEEDS_KEYS: Final = 2.0
-"""Seconds until ``writes_unknown`` fires at a new sidecar whose server is waiting for the unseal keys.
-
-The delay is short, although this may be the only sealed server. In that case, another sidecar sees a leader.
-The Prometheus rule then believes that sidecar, and does not page.
 """
 
 
@@ -114,11 +99,13 @@ def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
         return
     since = inputs.trends.elections.changing_since or inputs.leader.missing_since
     is_overdue = since is not None and inputs.now - since >= inputs.state.thresholds.no_leader_after
-    recurring_since, probes = inputs.trends.interruptions.recurring_since, inputs.writes.probes
+    recurring_since, probes = inputs.trends.recurring_since, inputs.writes.probes
     if _leaders_keep_failing(inputs):
         yield _why_no_leader(inputs)._replace(since=since, raise_after=0.0)
     elif recurring_since is not None and not is_overdue:
-        yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING)
+        blocked = inputs.trends.bad_time.blocked
+        detail = "" if blocked.since is None else f"Writes were blocked for {blocked.in_words}."
+        yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING, detail=detail)
     elif since is not None or (probes.fail and probes.is_leaderless):
         yield _why_no_leader(inputs)._replace(since=since)
 
@@ -140,7 +127,7 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
     if has_seal and commits and state.reports.leader(state.thresholds, inputs.now) is None:
         return Finding(cause=_NOT_ACTIVE)
-    if finding := _with_sign(inputs):
+    if finding := with_sign(inputs):
         return finding
     if crashing := [peer for peer in inputs.voters if state.members[peer].is_flapping(inputs.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
@@ -149,7 +136,7 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
     return Finding(cause=SHORT_LIVED if _leaders_keep_failing(inputs) else None)
 
 
-def _with_sign(inputs: CheckInput) -> Finding | None:
+def with_sign(inputs: CheckInput) -> Finding | None:
     """Return a finding if a sidecar observes a fault that can prevent elections. Otherwise, None.
 
     An example is an expired certificate. The finding has the first such cause in ``PREVENT_ELECTIONS``, and
@@ -303,11 +290,11 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
     was elected, and would blame a successor that has just taken over.
     """
     since, leader = inputs.writes.probes.failing_since, inputs.leader.id
-    if leader is not None and leader in inputs.state.members and _is_no_failover(inputs, since):
+    if leader is not None and leader in inputs.state.members and is_no_failover(inputs, since):
         yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
 
 
-def _is_no_failover(inputs: CheckInput, since: float | None) -> bool:
+def is_no_failover(inputs: CheckInput, since: float | None) -> bool:
     """Return whether write probes that fail ``since`` a time have failed for longer than a failover.
 
     After an election or another outage, the leader first gets ``_TAKES_OVER`` seconds. Otherwise, the last
@@ -465,144 +452,5 @@ LEADER_DEPOSED: Final = HealthCheck(
     condition=lambda inputs: [Finding()] if inputs.status and inputs.status.still_active else [],
     subject=Subject.NODE,
     detection=CheckDetection(can_tell=has_status, warm_up=35.0),
-    delivery=CheckDelivery(omits_writes_sentence=True),
-)
-
-
-ALL_SEALED: Final = Cause(
-    "sealed",
-    "{unseal} Do the same for each other server that is sealed. Then run raft-exporter doctor on {member} "
-    f"to see why. {causes.KEEP_DATA}",
-    "{member} is sealed, and all other servers may be sealed too.",
-)
-_NOT_JOINED: Final = Cause(
-    causes.NOT_JOINED.name,
-    f"Run raft-exporter health on the other servers. If they have a leader: {causes.NOT_JOINED.step}",
-    causes.NOT_JOINED.summary,
-)
-_TOKEN_REFUSED: Final = Cause(
-    "token_refused",
-    "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
-    "fix node.api.login.",
-    "The sidecar's token is rejected, so no sidecar can see a leader.",
-)
-_REFUSED_BY_ALL: Final = Cause(
-    REFUSED_BY_ALL.name,
-    f"Try a write. {REFUSED_BY_ALL.step}",
-    "All servers reject the sidecars' token, so no sidecar can see a leader.",
-)
-_CERTIFICATE_EXPIRED: Final = Cause(
-    "sidecar_certificate_expired",
-    "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
-    "The sidecar's certificate has expired, so no sidecar can see a leader.",
-)
-_UNTRUSTED: Final = Cause(
-    "untrusted",
-    "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. If it "
-    "works, add the new CA to node.api.tls.ca_file on all hosts.",
-    "The sidecar does not trust the server's certificate, so no sidecar can see a leader.",
-)
-_REJECTED_CERTIFICATES: Final = causes.of_failure(Failure.UNTRUSTED_CERTIFICATE)
-OWN_PROBE_FAILS: Final = Cause(
-    "own_probe_fails",
-    "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
-    "the write probe. Read the leader's log, and check its disk. Do not restart a server without knowing "
-    "the cause.",
-    "The sidecar's write probe fails, and no other sidecar sees writes work.",
-)
-
-
-def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if this sidecar has a reason to doubt writes, and no other check explains it."""
-    return islice(chain(_own_probe_fails(inputs), _sees_no_leader(inputs)), 1)
-
-
-def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if this sidecar's write probe keeps failing, and too few others report to judge that.
-
-    For example, the only sidecar watches a follower, and the leader's disk hangs. The Prometheus rule pages,
-    unless it scrapes another sidecar that sees a working cluster.
-    """
-    own, since = inputs.sidecar.write_probe, inputs.writes.probes.suspected_since
-    if inputs.outage_is_named:
-        return
-    if own and own.has_failed and own.is_received and _is_no_failover(inputs, since):
-        yield Finding(
-            since=since, raise_after=0.0, cause=OWN_PROBE_FAILS, members=(inputs.state.node.id or "",)
-        )
-
-
-def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if no sidecar names a leader, and no other check explains why.
-
-    For example, all servers are sealed, or they all reject the sidecars' token.
-    """
-    state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
-    if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
-        return
-    finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
-    needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
-    wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
-    yield finding._replace(raise_after=None if state.knows_members else wait)
-
-
-def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
-    """Return a finding if the servers seem to reject each other's certificates. Otherwise, None."""
-    finding = _with_sign(inputs) if servers_reject_certificates(inputs) else None
-    return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
-
-
-def _why_blind(inputs: CheckInput) -> Finding:
-    """Return a finding with the reason why this sidecar can't see a leader through its node's API."""
-    sidecar = inputs.sidecar
-    if sidecar.node_failure == "sealed":
-        return Finding(cause=ALL_SEALED)
-    if sidecar.has_not_joined:
-        return Finding(cause=_NOT_JOINED)
-    if expired := sidecar.expired_api_file:
-        return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
-    if sidecar.api_sign is Sign.OTHER_CA:
-        return Finding(cause=_UNTRUSTED)
-    if sidecar.refused_token:
-        cause = _REFUSED_BY_ALL if all_refuse_token(inputs) else _TOKEN_REFUSED
-        return Finding(cause=cause, detail=sidecar.refused_token)
-    return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
-
-
-def _sees_enough(inputs: CheckInput) -> bool:
-    """Return whether the page ``writes_unknown`` can be left out, although no sidecar names a leader.
-
-    That is so in two cases:
-
-    - Another check, such as ``quorum_lost``, already reports the outage.
-    - A quorum of voters works, and the sidecar's data sources never show who leads. An example is a sidecar
-      that has only the probes.
-    """
-    quorum, own = inputs.quorum, inputs.state.own
-    if quorum is None:
-        return False
-    if inputs.outage_is_named or inputs.leader.exists is False:
-        return inputs.outage_is_named
-    has_lost_api = inputs.state.is_api_down and not (own and own.detected.state in DOWN)
-    return not has_lost_api and sum(voter.takes_part for voter in inputs.voters.values()) >= quorum.quorum
-
-
-WRITES_UNKNOWN: Final = HealthCheck(
-    name="writes_unknown",
-    alert="RaftWritesUnknown",
-    severity=Severity.CRITICAL,
-    restart=Restart.NO_OTHER,
-    raise_after=seconds(60),
-    summary="No sidecar can see a leader.",
-    stated_effect=WriteEffect.MAY_BE_BLOCKED,
-    solved="This sidecar could not see a leader.",
-    step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
-    "server log.",
-    condition=_writes_unknown,
-    causes=(
-        *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
-        *(_REFUSED_BY_ALL, *_REJECTED_CERTIFICATES),
-    ),
-    meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),
 )

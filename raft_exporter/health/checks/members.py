@@ -7,6 +7,7 @@ a check in ``quorum.py`` or ``leader.py`` pages.
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from math import inf
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role, expires_soon
@@ -293,12 +294,22 @@ VOTERS_MISSING: Final = HealthCheck(
 
 
 def _flapping(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield the members that keep going offline.
+
+    The crashes of an outage that has paged open no ticket, or each server would get one. The member must fail
+    twice more after that page. A ticket that is already open stays.
+    """
     for peer, member in inputs.state.members.items():
+        extra_wait = 0.0 if member.stops_since(inputs.outage_page_at) >= 2 else inf
         if member.is_flapping(inputs.now):
             how_often = "That happened four times in 15 minutes, or five times in 45."
-            yield Finding(peer=peer, detail=" ".join([how_often, *causes.crash_sentences(inputs, [peer])]))
+            yield Finding(
+                peer=peer,
+                extra_wait=extra_wait,
+                detail=" ".join([how_often, *causes.crash_sentences(inputs, [peer])]),
+            )
         elif inputs.sidecar.restart_time and _crashes_daily(inputs, member):
-            yield Finding(peer=peer, detail="That happened four times within a day.")
+            yield Finding(peer=peer, extra_wait=extra_wait, detail="That happened four times within a day.")
 
 
 def _crashes_daily(inputs: CheckInput, member: Member) -> bool:

@@ -72,10 +72,18 @@ NETWORK: Final = Cause(
     "leader's link is slow, transfer leadership.",
     "The network between the leader {member} and its followers is slow.",
 )
+UNSTEADY: Final = Cause(
+    "unsteady",
+    "Run raft-exporter doctor on the leader while writes are slow. Look for a periodic job, a throttled "
+    "volume, or a burst of requests. A restart rarely helps.",
+    effect=WriteEffect.UNSTEADY,
+)
 
 
 def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the write probes or the leader's commits have been slow for a while.
+
+    Writes that are slow or blocked only now and then count if they fill three of fifteen minutes.
 
     A sidecar that has lost the leader's reports does not judge by the probes. Its own link may be the only
     slow one.
@@ -85,6 +93,9 @@ def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
         yield _explained(inputs, probed.latency, _probed_latency(inputs))._replace(
             since=probed.since, raise_after=0.0
         )
+    elif (bad := trends.bad_time.slow_or_blocked).since is not None and LEADERS_REPORT.is_met(inputs):
+        detail = f"They were slow or blocked for {bad.in_words}."
+        yield Finding(since=bad.since, raise_after=0.0, cause=UNSTEADY, detail=detail)
     # The commit times are up to a minute old, so check that this node still leads.
     elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
         finding = _explained(inputs, trends.commit_time, trends.slow_commits)
@@ -164,7 +175,10 @@ def _deciding(inputs: CheckInput, times: Mapping[str, float | None]) -> tuple[fl
 
 def _can_tell(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar has a measurement that would show that writes are quick again."""
-    if inputs.trends.slow_writes.since is not None:
+    if (
+        inputs.trends.slow_writes.since is not None
+        or inputs.trends.bad_time.slow_or_blocked.since is not None
+    ):
         return False  # the probes are still slow, and only the leader's report is missing
     return inputs.writes.probes.can_tell or has_timers(inputs, finding)
 
@@ -181,7 +195,7 @@ COMMIT_SLOW: Final = HealthCheck(
     step="Run raft-exporter doctor on the leader: it shows the load of the host, and the server log. Then "
     "compare the disks of the leader and its followers with iostat -x 1.",
     condition=_commit_slow,
-    causes=(LEADERS_DISK, FOLLOWERS_DISKS, ALL_DISKS, NETWORK, BUSY_LEADER),
+    causes=(LEADERS_DISK, FOLLOWERS_DISKS, ALL_DISKS, NETWORK, BUSY_LEADER, UNSTEADY),
     detection=CheckDetection(
         one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=_can_tell, of_leader=True, warm_up=SLOW_FOR + 5
     ),

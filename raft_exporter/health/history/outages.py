@@ -42,6 +42,8 @@ class Outage:
     is_over: bool = False
     has_exact_end: bool = False
     """Whether the write probes have shown both the outage and its end."""
+    has_end: bool = True
+    """False if writes were unknown for long after the last evidence. The outage may have lasted longer."""
 
 
 class Outages:
@@ -95,7 +97,9 @@ class Outages:
             self._continue(measured_since, writes, woke_at, is_measured=True)
         elif (since := self._inferred_since(writes)) is not None:
             self._continue(since, writes, woke_at, is_measured=False)
-        elif outage := self.present:
+        elif (outage := self.present) and _is_refuted(outage, writes):
+            self._all.pop()
+        elif outage:
             _end_if_over(outage, writes)
         if probes.work and probes.worked:
             self._worked_at = max(self._worked_at, probes.worked[1])
@@ -156,8 +160,14 @@ class Outages:
             is_sure = has_start and not writes.inference.is_alone and writes.probes.suspected_since is None
             outage = Outage(since, writes.at, has_start, is_sure)
             self._all.append(outage)
-        outage.end, outage.is_over = writes.at, False
+        outage.end, outage.is_over, outage.has_end = writes.at, False, True
         outage.is_measured |= is_measured
+
+
+def _is_refuted(outage: Outage, writes: Writes) -> bool:
+    """Return whether only a problem has shown an outage, and the probes have worked since before it."""
+    worked = writes.probes.worked
+    return writes.may_stop and not outage.is_measured and worked is not None and worked[0] <= outage.start
 
 
 def _end_if_over(outage: Outage, writes: Writes) -> None:
@@ -168,7 +178,7 @@ def _end_if_over(outage: Outage, writes: Writes) -> None:
     """
     outage.has_exact_end = outage.is_measured and writes.probes.work
     if outage.has_exact_end or writes.at - outage.end >= _UNSEEN:
-        outage.is_over = True
+        outage.is_over, outage.has_end = True, writes.at - outage.end < _UNSEEN
     elif writes.work or writes.probes.work:
         outage.end, outage.is_over = writes.at, True
 

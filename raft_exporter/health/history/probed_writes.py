@@ -14,6 +14,7 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.inputs.write_probe import INTERVAL
 
 _QUICK: Final = 1.0
 """Seconds within which a write counts as quick. Between distant regions, a write needs up to 0.7 s."""
@@ -52,6 +53,8 @@ class ProbedWrites(Struct, frozen=True):
     """
     quick_at: float = NEVER
     """The latest quick success among the probes that work at present. ``NEVER`` if all of them were slow."""
+    proven_at: float = NEVER
+    """The latest time at or after which the probes through most voters have worked, each twice in a row."""
     latency: float | None = None
     """The seconds that a write takes through the median voter. None if no probe has measured that."""
     are_slow: bool = False
@@ -92,6 +95,11 @@ class VoterProbe(NamedTuple):
         """Return the probe that had this state at the time ``at``."""
         worked_at = None if state.worked is None else at - state.worked
         return cls(state, at - state.lasted, worked_at, leads, is_out)
+
+    @property
+    def has_worked_twice(self) -> bool:
+        """Whether the present run of successes has more than one probe."""
+        return (self.worked_at or self.since) - self.since >= INTERVAL / 2
 
     @property
     def latency(self) -> float | None:
@@ -145,9 +153,21 @@ def counted(
         is_leaderless=count.is_leaderless,
         worked=(min(probe.since for probe in working), max(successes)[0]) if working else None,
         quick_at=max((at for at, took in successes if took <= _QUICK), default=NEVER),
+        proven_at=_proven_at(working, voters),
         latency=_median(timed) if timed else None,
         are_slow=bool(timed) and _are_slow(timed),
     )
+
+
+def _proven_at(working: Sequence[VoterProbe], voters: int) -> float:
+    """Return the value of ``ProbedWrites.proven_at``.
+
+    Sidecars without a probe count against it. For example, the leader's own probe works even if no other
+    server can forward a write.
+    """
+    times = (probe.worked_at for probe in working if probe.worked_at and probe.has_worked_twice)
+    newest_first = sorted(times, reverse=True)[majority(voters) - 1 :]
+    return newest_first[0] if newest_first else NEVER
 
 
 def _median(timed: Sequence[tuple[float, bool]]) -> float:

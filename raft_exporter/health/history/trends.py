@@ -15,6 +15,7 @@ from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.health.history.bad_time import BadTime
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
@@ -90,6 +91,7 @@ class Trends:
         self.outage_paged_at = NEVER
         """When a page about an outage last fired."""
         self.slow_writes = SlowWrites()
+        self.bad_time = BadTime()
         self.steps = StepHistory()
         self.slow_commits = ""
         """A sentence about slow commits, or an empty text if they are not slow."""
@@ -116,6 +118,12 @@ class Trends:
     def commit_time(self) -> float | None:
         """The seconds of a commit in the latest period in which this node led. None if it has not led."""
         return self._commits.latest
+
+    @property
+    def recurring_since(self) -> float | None:
+        """Since when writes keep stopping, by the number of the interruptions or by their total time."""
+        starts = self.interruptions.recurring_since, self.bad_time.blocked.since
+        return min((since for since in starts if since is not None), default=None)
 
     @property
     def can_judge_disk(self) -> bool:
@@ -165,6 +173,13 @@ class Trends:
         self._update_members(state, leader, writes.probes, now)
         self.outage_paged_at = max(self.outage_paged_at, outage_paged_at)
         self.slow_writes.update(writes.latest, paged_at=self.outage_paged_at)
+        self.bad_time.update(
+            writes,
+            now,
+            woke_at=state.woke_at,
+            paged_at=self.outage_paged_at,
+            warned_at=NEVER if self.slow_writes.since is None else now,
+        )
         if self.steps.is_due(now):
             self._update_steps(state, leader.id, now)
 
@@ -200,7 +215,7 @@ class Trends:
         if state.isolated:
             return
         changes.record(state.node.leader_changes_total, now)
-        if self.interruptions.recurring_since is not None:
+        if self.recurring_since is not None:
             changes.forget(NEVER, now)
         elif outage and outage_paged_at >= outage.start:
             changes.forget(outage.start - _AROUND_OUTAGE, outage.end + _AROUND_OUTAGE)

@@ -16,6 +16,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history import write_periods
 from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.history.unproven_writes import UnprovenWrites
 from raft_exporter.health.history.write_periods import MAX_GAP, MAX_PERIODS, Measurement, WritePeriod
 from raft_exporter.health.history.writes import Inference, Writes
 from raft_exporter.health.inputs.write_probe import INTERVAL, SLOW_AFTER
@@ -36,6 +37,7 @@ class WriteRecord:
         self.latest = Writes()
         """The entry of the last :meth:`enter`."""
         self.outages = Outages()
+        self.unproven = UnprovenWrites()
         self.quick_at = NEVER
         """When a write probe last worked quickly."""
         self.blocked_seconds = 0.0
@@ -80,9 +82,16 @@ class WriteRecord:
         write_periods.add_observed(self.measured, period.in_unix_time(offset))
 
     def enter(
-        self, writes: Writes, offset: float, *, woke_at: float, reported_starts: Iterable[float] = ()
+        self,
+        writes: Writes,
+        offset: float,
+        *,
+        woke_at: float,
+        reported_starts: Iterable[float] = (),
+        can_judge: bool = True,
     ) -> None:
-        """Record an entry. :meth:`Outages.update` explains ``woke_at`` and ``reported_starts``."""
+        """Record an entry. :meth:`Outages.update` and :meth:`UnprovenWrites.update` explain the keywords."""
+        self.unproven.update(writes, woke_at=woke_at, can_judge=can_judge)
         before, self.latest = self.latest, writes
         paused_for, self._offset = offset - self._offset, offset
         if woke_at >= before.at and paused_for > MAX_GAP:

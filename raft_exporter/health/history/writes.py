@@ -8,11 +8,17 @@ from __future__ import annotations
 
 from enum import StrEnum
 from math import inf
+from typing import Final
 
 from msgspec import Struct
+from msgspec.structs import replace
 
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.inputs.write_probe import SLOW_AFTER
+
+_RECENT_COMMIT: Final = 15.0
+"""Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
 
 
 class WriteState(StrEnum):
@@ -56,6 +62,12 @@ class Inference(Struct, frozen=True, kw_only=True):
     """
     has_proof_of_work: bool = False
     """Whether writes work, and the sidecar would notice if the leader hung."""
+    claimed_at: float = inf
+    """When the newest problem began that would block writes, pending or not. Infinite without one."""
+    is_blind: bool = False
+    """Whether a rejected token keeps the sidecars from noticing a leader that hangs."""
+    committed_at: float = NEVER
+    """The last sign of a commit that this sidecar's node has given."""
 
 
 class Writes(Struct, frozen=True, kw_only=True):
@@ -65,15 +77,30 @@ class Writes(Struct, frozen=True, kw_only=True):
     state: WriteState = WriteState.UNKNOWN
     probes: ProbedWrites = ProbedWrites()
     inference: Inference = Inference()
+    may_stop: bool = False
+    """Whether writes work, although a problem is open that usually blocks them.
+
+    For example, a new firewall spares the open connections. The problem still pages, and no restart is safe.
+    """
 
     @classmethod
     def of(cls, at: float, probes: ProbedWrites, inference: Inference, *, has_just_failed: bool) -> Writes:
-        """Weigh the measurement against the inference. The probes can only make the answer worse.
+        """Weigh the measurement against the inference.
+
+        The probes refute an inferred outage only if they have worked again since its problem began. A success
+        from just before a crash would soften a true page. A problem dates its start only to about 2 s, so the
+        success must be that much later. The entry then keeps the inference as unknown.
 
         ``has_just_failed`` is whether the probes have lately measured an outage. Slow successes then prove no
         repair. For example, if writes take about 5 s, a few of them are in time now and then.
         """
         may_fail_again = has_just_failed and probes.lack_quick_write
+        if probes.work and probes.proven_at > inference.claimed_at + SLOW_AFTER and not may_fail_again:
+            state = WriteState.SLOW if probes.are_slow else WriteState.GOOD
+            return cls(at=at, state=state, probes=probes, may_stop=True)
+        is_unproven = not probes.work and at - inference.committed_at >= _RECENT_COMMIT
+        if inference.work and inference.is_blind and is_unproven:
+            inference = replace(inference, work=None, has_proof_of_work=False)
         if probes.fail or inference.work is False:
             state = WriteState.BLOCKED
         elif inference.work is None or probes.suspected_since is not None or may_fail_again:
@@ -88,6 +115,11 @@ class Writes(Struct, frozen=True, kw_only=True):
     def work(self) -> bool | None:
         """Whether clients can write through most servers, even if slowly. None if that is unknown."""
         return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
+
+    @property
+    def has_recent_commit(self) -> bool:
+        """Whether this sidecar's node has just shown a commit."""
+        return self.at - self.inference.committed_at < _RECENT_COMMIT
 
     @property
     def latency(self) -> float | None:

@@ -19,9 +19,9 @@ from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
 from raft_exporter.health.checks.connections import CANT_CONNECT
 from raft_exporter.health.checks.failed_links import OF_TICKETS, FailedLinks
-from raft_exporter.health.checks.leader import WRITES_UNKNOWN
 from raft_exporter.health.checks.members import PEER_UNREACHABLE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem

@@ -10,17 +10,14 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.leadership import may_have_restarted
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.checks.leader import (
-    ALL_SEALED,
-    LEADER_UNRESPONSIVE,
-    PROBES_FAIL,
-    RECURRING,
-    SHORT_LIVED,
-)
+from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, PROBES_FAIL, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, unheard_main_loops
 from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import MAX_GAP
 from raft_exporter.health.history.writes import Inference
 from raft_exporter.health.problems.findings import Findings
@@ -64,7 +61,7 @@ def infer(
             blocked_until = now - limits.suspect_after
         elif work is False:
             blocked_until = now - limits.heartbeat_timeout - limits.gone_after
-    outages = (each for each in problems if each.check.affects_writes and each.cause is not RECURRING)
+    outages = [each for each in problems if each.check.affects_writes and each.cause is not RECURRING]
     return Inference(
         work=work,
         is_alone=alone,
@@ -73,7 +70,37 @@ def infer(
         doubted_since=min((_earliest_start(outage, problems) for outage in outages), default=inf),
         blocked_until=blocked_until,
         has_proof_of_work=bool(work) and _would_notice_hang(state, vote, findings),
+        claimed_at=max((outage.since for outage in outages), default=inf),
+        is_blind=_is_blind(state, vote),
+        committed_at=_committed_at(state),
     )
+
+
+def _committed_at(state: ClusterState) -> float:
+    """Return when this sidecar's node last gave a sign of a commit."""
+    node = state.node
+    age = node.status.commit_age if node.status else None
+    return max(node.committed_at, NEVER if age is None else node.status_at - age)
+
+
+def _is_blind(state: ClusterState, vote: Vote) -> bool:
+    """Return whether a rejected token keeps the sidecars from noticing a leader that hangs.
+
+    Only the leader's sidecar notices that, so it speaks for the cluster if it reports. If only its token is
+    rejected, the others follow when it finds no sign of a commit either, and so has ``writes_unknown``.
+    """
+
+    def is_refused(peer: str) -> bool:
+        received = vote.recent.get(peer)
+        return received is not None and any(
+            sign == Sign.TOKEN_REFUSED for _, sign in received.assessment.signs
+        )
+
+    own, leader = state.node.id or "", vote.leader
+    if leader is None or leader not in vote.recent:
+        return is_refused(own)
+    has_no_sign = leader in vote.failing.get((WRITES_UNKNOWN.name, ""), ())
+    return is_refused(leader) and (is_refused(own) or has_no_sign)
 
 
 def _outage_starts(

@@ -17,8 +17,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import importance
 from raft_exporter.health.checks.check import Restart
-from raft_exporter.health.checks.leader import NO_LEADER, RECURRING, SHORT_LIVED, WRITES_UNKNOWN
+from raft_exporter.health.checks.leader import NO_LEADER, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.history.writes import Writes

@@ -10,6 +10,7 @@ from msgspec.json import Decoder
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import WriteRequest, parse_heartbeat_timeout, read
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.commit_signs import ConsistentRead
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, ClientAgentError, OwnServer
@@ -83,6 +84,7 @@ class ConsulAdapter(Agent):
     configuration_permission = "operator:read"
     forwarded_path = "/v1/operator/raft/configuration"
     """A read that a follower forwards. A follower would answer ``/v1/status/leader`` by itself."""
+    commit_sign = ConsistentRead
     gossip_permission = "node:read"
     gossip_query = "?filter=Tags.role%3D%3Dconsul"
     # With cas=1, the write applies only to a key whose modify index is 1, and no key has that index. So the

@@ -50,6 +50,7 @@ from raft_exporter.sources.node_api.adapter import (
 from raft_exporter.sources.node_api.agent_autopilot import AUTOPILOT, AgentAutopilot, reports_unhealthy
 from raft_exporter.sources.node_api.agent_forwarding import AgentForwarding
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.commit_signs import CommitSign
 from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from raft_exporter.sources.node_api.intervals import Intervals
 from raft_exporter.sources.raft_stats import Id, RaftAddress, RaftStats, number
@@ -151,6 +152,8 @@ class Agent(Adapter):
     """The permission to read the Raft configuration."""
     forwarded_path: ClassVar[str]
     """A read that a follower forwards to the leader."""
+    commit_sign: ClassVar[type[CommitSign]]
+    """What shows without a token that the leader commits."""
     gossip_permission: ClassVar[str]
     gossip_query: ClassVar[str] = ""
     metrics_pause: ClassVar[float] = 0.0
@@ -180,6 +183,7 @@ class Agent(Adapter):
         self._gossip = Gossip(self.gossip_query, self.gossip_permission)
         self._autopilot = AgentAutopilot()
         self._forwarding = AgentForwarding(self.forwarded_path)
+        self._commit_sign = self.commit_sign()
 
     @staticmethod
     def is_limited(answer: HttpAnswer) -> bool:
@@ -229,6 +233,9 @@ class Agent(Adapter):
             self._refused.clear()
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
+        if self.refused_token:
+            age = self._commit_sign.age(api.without(self.auth_header), received_at)
+            status = replace(status, commit_age=age)
         opinion = await self._opinion(api, own, members, status.role)
         if self._cannot_forward(api, status, received_at):
             opinion = replace(opinion, cannot_forward=True, requests_fail=True)

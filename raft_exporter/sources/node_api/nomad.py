@@ -10,6 +10,7 @@ from msgspec.json import Decoder
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import WriteRequest, read
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.commit_signs import AppliedIndex
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, ClientAgentError, OwnServer
@@ -82,6 +83,7 @@ class NomadAdapter(Agent):
     auth_header = "X-Nomad-Token"
     configuration_permission = "a management token"
     forwarded_path = "/v1/status/leader"
+    commit_sign = AppliedIndex
     gossip_permission = "node:read"
 
     @staticmethod

@@ -195,7 +195,7 @@ def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed_this_
     story.run(5.0, leading(), *answers)
     for blind, beginning in (
         (SidecarStatus(node_failure="sealed"), "Writes work again, after"),
-        (SidecarStatus(refused_token="403."), "The sidecars can see a leader again. Writes work."),
+        (SidecarStatus(refused_token="403."), "The sidecars can check the cluster again. Writes work."),
     ):
         story.sidecar, story.table.inputs.up["node"] = blind, False
         story.run(story.now + 65, StatusLost(), *answers, every=1.0)

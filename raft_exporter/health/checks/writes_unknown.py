@@ -1,0 +1,215 @@
+"""The check ``writes_unknown``: no sidecar can tell whether writes work, so a person must find out.
+
+Either no sidecar can see a leader, or nothing shows that the leader commits, or a failing write probe may not
+speak for the cluster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import chain, islice
+from typing import Final
+
+from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.states import DOWN, NEVER
+from raft_exporter.health.checks import causes
+from raft_exporter.health.checks.check import (
+    Cause,
+    CheckDelivery,
+    CheckInput,
+    CheckMeaning,
+    Finding,
+    HealthCheck,
+    Restart,
+    Severity,
+    seconds,
+)
+from raft_exporter.health.checks.leader import is_no_failover, with_sign
+from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token, servers_reject_certificates
+from raft_exporter.health.history.unproven_writes import OVERDUE_AFTER
+from raft_exporter.health.inputs.signs import Failure
+from raft_exporter.health.write_sentences import WriteEffect
+
+_NEW_SIDECAR: Final = 35.0
+"""Seconds until ``writes_unknown`` fires at a sidecar that does not know the members of its cluster yet."""
+_NEEDS_KEYS: Final = 2.0
+"""Seconds until ``writes_unknown`` fires at a new sidecar whose server is waiting for the unseal keys.
+
+The delay is short, although this may be the only sealed server. In that case, another sidecar sees a leader.
+The Prometheus rule then believes that sidecar, and does not page.
+"""
+
+
+ALL_SEALED: Final = Cause(
+    "sealed",
+    "{unseal} Do the same for each other server that is sealed. Then run raft-exporter doctor on {member} "
+    f"to see why. {causes.KEEP_DATA}",
+    "{member} is sealed, and all other servers may be sealed too.",
+)
+_NOT_JOINED: Final = Cause(
+    causes.NOT_JOINED.name,
+    f"Run raft-exporter health on the other servers. If they have a leader: {causes.NOT_JOINED.step}",
+    causes.NOT_JOINED.summary,
+)
+_TOKEN_REFUSED: Final = Cause(
+    "token_refused",
+    "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
+    "fix node.api.login.",
+    "The sidecar's token is rejected, so it can't check them.",
+)
+_REFUSED_BY_ALL: Final = Cause(
+    REFUSED_BY_ALL.name,
+    f"Try a write. {REFUSED_BY_ALL.step}",
+    "All servers reject the sidecars' token, so no sidecar can check them.",
+)
+_CERTIFICATE_EXPIRED: Final = Cause(
+    "sidecar_certificate_expired",
+    "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
+    "The sidecar's certificate has expired, so no sidecar can see a leader.",
+)
+_UNTRUSTED: Final = Cause(
+    "untrusted",
+    "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. If it "
+    "works, add the new CA to node.api.tls.ca_file on all hosts.",
+    "The sidecar does not trust the server's certificate, so no sidecar can see a leader.",
+)
+_REJECTED_CERTIFICATES: Final = causes.of_failure(Failure.UNTRUSTED_CERTIFICATE)
+OWN_PROBE_FAILS: Final = Cause(
+    "own_probe_fails",
+    "Try a write through another server. Then run raft-exporter doctor on {member}: it shows the error of "
+    "the write probe. Read the leader's log, and check its disk. Do not restart a server without knowing "
+    "the cause.",
+    "The sidecar's write probe fails, and no other sidecar sees writes work.",
+)
+_NO_COMMIT_SEEN: Final = Cause(
+    "no_commit_seen",
+    "Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the error "
+    "of the write probe. Do not restart a server without knowing the cause.",
+    "The write probes have no result, and no commit was seen for a minute.",
+)
+SEE_LEADER: Final = (_TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMIT_SEEN)
+"""The causes that can occur while the sidecar sees a leader."""
+
+
+def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if this sidecar has a reason to doubt writes, and no other check explains it."""
+    return islice(chain(_own_probe_fails(inputs), _sees_no_leader(inputs), _sees_no_commit(inputs)), 1)
+
+
+def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if this sidecar's write probe keeps failing, and too few others report to judge that.
+
+    For example, the only sidecar watches a follower, and the leader's disk hangs. The Prometheus rule pages,
+    unless it scrapes another sidecar that sees a working cluster.
+    """
+    own, since = inputs.sidecar.write_probe, inputs.writes.probes.suspected_since
+    if inputs.outage_is_named:
+        return
+    if own and own.has_failed and own.is_received and is_no_failover(inputs, since):
+        yield Finding(
+            since=since, raise_after=0.0, cause=OWN_PROBE_FAILS, members=(inputs.state.node.id or "",)
+        )
+
+
+def _sees_no_commit(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if the record of writes has said "unknown" for a minute, without any commit.
+
+    That pages only if the sidecar has lost a source: its token is rejected, or its write probes have worked
+    before. An idle cluster then looks like one whose leader hangs. The lost probes add nothing to another
+    page, but the token does, because it has a step of its own.
+
+    Once the problem fires, a single commit does not end it.
+    """
+    record, is_refused = inputs.writes, bool(inputs.sidecar.refused_token)
+    if is_refused:
+        has_lost_source, is_covered = record.latest.inference.is_blind, inputs.outage_is_named
+    else:
+        has_lost_source, is_covered = record.probes.is_on and record.quick_at > NEVER, inputs.has_page
+    begins = record.unproven.is_overdue and not is_covered
+    goes_on = record.unproven.was_overdue and inputs.doubts_writes
+    if has_lost_source and (begins or goes_on):
+        finding = _why_blind(inputs) if is_refused else Finding(cause=_NO_COMMIT_SEEN)
+        yield finding._replace(
+            since=inputs.now - OVERDUE_AFTER, raise_after=0.0, members=(inputs.state.node.id or "",)
+        )
+
+
+def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if no sidecar names a leader, and no other check explains why.
+
+    For example, all servers are sealed, or they all reject the sidecars' token.
+    """
+    state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
+    if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
+        return
+    if (
+        inputs.sidecar.refused_token
+        and inputs.now - inputs.writes.latest.inference.committed_at < OVERDUE_AFTER
+    ):
+        return  # the cluster works, so the ticket about the token is enough
+    finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
+    needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
+    wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
+    yield finding._replace(raise_after=None if state.knows_members else wait)
+
+
+def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
+    """Return a finding if the servers seem to reject each other's certificates. Otherwise, None."""
+    finding = with_sign(inputs) if servers_reject_certificates(inputs) else None
+    return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
+
+
+def _why_blind(inputs: CheckInput) -> Finding:
+    """Return a finding with the reason why this sidecar can't see a leader through its node's API."""
+    sidecar = inputs.sidecar
+    if sidecar.node_failure == "sealed":
+        return Finding(cause=ALL_SEALED)
+    if sidecar.has_not_joined:
+        return Finding(cause=_NOT_JOINED)
+    if expired := sidecar.expired_api_file:
+        return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
+    if sidecar.api_sign is Sign.OTHER_CA:
+        return Finding(cause=_UNTRUSTED)
+    if sidecar.refused_token:
+        cause = _REFUSED_BY_ALL if all_refuse_token(inputs) else _TOKEN_REFUSED
+        return Finding(cause=cause, detail=sidecar.refused_token)
+    return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
+
+
+def _sees_enough(inputs: CheckInput) -> bool:
+    """Return whether the page ``writes_unknown`` can be left out, although no sidecar names a leader.
+
+    That is so in two cases:
+
+    - Another check, such as ``quorum_lost``, already reports the outage.
+    - A quorum of voters works, and the sidecar's data sources never show who leads. An example is a sidecar
+      that has only the probes.
+    """
+    quorum, own = inputs.quorum, inputs.state.own
+    if quorum is None:
+        return False
+    if inputs.outage_is_named or inputs.leader.exists is False:
+        return inputs.outage_is_named
+    has_lost_api = inputs.state.is_api_down and not (own and own.detected.state in DOWN)
+    return not has_lost_api and sum(voter.takes_part for voter in inputs.voters.values()) >= quorum.quorum
+
+
+WRITES_UNKNOWN: Final = HealthCheck(
+    name="writes_unknown",
+    alert="RaftWritesUnknown",
+    severity=Severity.CRITICAL,
+    restart=Restart.NO_OTHER,
+    raise_after=seconds(60),
+    summary="No sidecar can see a leader.",
+    stated_effect=WriteEffect.MAY_BE_BLOCKED,
+    solved="This sidecar could not tell whether writes work.",
+    step="Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the "
+    "server log.",
+    condition=_writes_unknown,
+    causes=(
+        *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
+        *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, *_REJECTED_CERTIFICATES),
+    ),
+    meaning=CheckMeaning(doubts_writes=True),
+    delivery=CheckDelivery(omits_writes_sentence=True),
+)

@@ -1,0 +1,203 @@
+"""The record of writes decides what people hear: with a rejected token, and if it contradicts a check."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import Role, WriteProbeState, WriteResult
+from raft_exporter.health.history.outages import Outages
+from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
+from raft_exporter.health.history.writes import Inference, Writes, WriteState
+from raft_exporter.health.write_sentences import WriteEffect
+from tests.cluster.story import status, unreachable
+from tests.health.probing import alerts, only_sidecar, running
+from tests.health.sidecars import ProbingSidecars, Sidecars
+
+NODES = "n1", "n2", "n3"
+UNKNOWN, LOST, UNRESPONSIVE = ("writes_unknown", ""), ("quorum_lost", ""), ("leader_unresponsive", "n1")
+
+
+def pages(sidecars):
+    series = (each for story in running(sidecars) for each in story.health.exported.series.values())
+    return {each.problem.key for each in series if each.problem.pages}
+
+
+def writes(sidecars):
+    return {each.writes for each in sidecars.verdicts()}
+
+
+def series(sidecars, node, key):
+    return sidecars[node].health.exported.series[key]
+
+
+def refused(*nodes, writes=False):
+    return Sidecars(writes=writes).configure(*nodes, refused_token="The token is invalid.")
+
+
+def test_a_rejected_token_is_only_a_ticket_while_entries_are_committed():
+    sidecars = refused(writes=True).run(70)
+    assert (pages(sidecars), writes(sidecars)) == (set(), {True})
+    assert ("token_refused", "n1") in alerts(sidecars)
+
+
+def test_a_consistent_read_counts_like_a_commit():
+    sidecars = refused()
+    sidecars.status = {node: {"commit_age": 3.0} for node in sidecars.stories}
+    assert (pages(sidecars.run(70)), writes(sidecars)) == (set(), {True})
+
+
+def test_a_rejected_token_pages_after_a_minute_without_a_commit_and_no_view_says_that_writes_work():
+    sidecars = refused(writes=True).run(5)
+    sidecars.writes = False
+    assert (pages(sidecars.run(16)), writes(sidecars)) == (set(), {None})
+    assert pages(sidecars.run(42)) == set()
+    assert pages(sidecars.run(5)) == {UNKNOWN}
+    assert series(sidecars, "n2", UNKNOWN).problem.title == (
+        "Writes may be blocked. All servers reject the sidecars' token, so no sidecar can check them."
+    )
+    assert sidecars.view("n2").health.writes_text == WriteEffect.UNKNOWN
+    assert pages(sidecars.configure(refused_token="").run(65)) == set()
+
+
+@pytest.mark.slow
+def test_single_commits_do_not_end_that_page_but_five_minutes_of_commits_do():
+    sidecars = refused().run(65)
+    began = series(sidecars, "n2", UNKNOWN).since
+    sidecars.writes = True
+    sidecars.run(1).writes = False
+    assert series(sidecars.run(110), "n2", UNKNOWN).since == began
+    sidecars.writes = True
+    assert (pages(sidecars.run(295)), pages(sidecars.run(30))) == ({UNKNOWN}, set())
+
+
+def test_the_token_of_a_follower_hides_nothing():
+    sidecars = refused("n2").run(70)
+    assert (pages(sidecars), writes(sidecars)) == (set(), {True})
+
+
+def test_the_other_sidecars_follow_if_only_the_leaders_token_is_rejected():
+    sidecars = refused("n1").run(65)
+    assert (pages(sidecars), writes(sidecars)) == ({UNKNOWN}, {None})
+
+
+def test_the_probe_of_another_sidecar_makes_up_for_the_leaders_token():
+    sidecars = ProbingSidecars(probing=["n2"]).configure("n1", refused_token="The token is invalid.")
+    sidecars.writes = False
+    assert (pages(sidecars.run(70)), writes(sidecars)) == (set(), {True})
+
+
+def without_leader_or_probes(sidecars):
+    sidecars.writes, sidecars.status = False, {node: {"leader_id": None} for node in sidecars.stories}
+    sidecars.status["n1"] = None
+    return sidecars.all_probes(WriteResult.CANT_TELL)
+
+
+def test_a_record_that_stays_unknown_pages_if_the_probes_have_measured_writes_before():
+    sidecars = only_sidecar("n2")
+    assert pages(without_leader_or_probes(sidecars).run(55)) == set()
+    assert pages(sidecars.run(15)) == {UNKNOWN}
+    assert "no commit was seen for a minute" in series(sidecars, "n2", UNKNOWN).problem.summary
+
+
+def test_it_does_not_page_if_the_probes_have_never_measured_anything():
+    sidecars = without_leader_or_probes(only_sidecar("n2")).restart("n2")
+    assert pages(sidecars.run(70)) == set()
+
+
+def behind_a_sparing_firewall():
+    sidecars = ProbingSidecars().run(10)
+    sidecars.block("n1", unreachable, ways=["in"])
+    return sidecars.run(25)
+
+
+def test_a_page_says_that_writes_work_if_the_probes_keep_working_and_no_outage_is_counted():
+    sidecars = behind_a_sparing_firewall()
+    assert (pages(sidecars), writes(sidecars)) == ({UNRESPONSIVE}, {True})
+    assert series(sidecars, "n2", UNRESPONSIVE).problem.title.startswith("Writes work, but may stop. ")
+    assert {sidecars.view(node).health.effect for node in sidecars.stories} == {"at_risk"}
+    assert sidecars.released().isdisjoint({"n2", "n3"})
+    sidecars.blocked = {}
+    assert series(sidecars.run(15), "n2", UNRESPONSIVE).resolution == "Writes work. All voters work."
+    assert [story.health.writes.outages.last for story in running(sidecars)] == [None] * 3
+
+
+def test_that_page_says_that_writes_are_blocked_when_the_probes_fail():
+    sidecars = behind_a_sparing_firewall().all_probes(WriteResult.FAILED).run(2)
+    assert series(sidecars, "n2", UNRESPONSIVE).problem.title.startswith("Writes are blocked. ")
+
+
+def worked(at, lasted, *, leads=False):
+    state = WriteProbeState(WriteResult.WORKED, lasted + 100 - at, worked=100 - at, took=0.01)
+    return VoterProbe.of(state, 100, leads=leads, is_out=False)
+
+
+@pytest.mark.parametrize(
+    ("probes", "may_stop"),
+    [
+        ([worked(99, 50, leads=True), worked(98, 5), None], True),
+        ([worked(99, 50, leads=True), worked(96, 50), worked(95, 50)], False),  # from just before a crash
+        ([worked(99, 50, leads=True), worked(98, 0), None], False),  # only once
+        ([worked(99, 50, leads=True), None, None], False),
+    ],
+)
+def test_most_probes_must_have_worked_twice_and_again_after_the_problem_began(probes, may_stop):
+    inference = Inference(work=False, claimed_at=95)
+    entry = Writes.of(100, counted(probes, 3), inference, has_just_failed=False)
+    assert (entry.may_stop, entry.work, entry.inference.work) == (
+        may_stop,
+        may_stop,
+        None if may_stop else False,
+    )
+
+
+@pytest.mark.parametrize(("working_since", "is_counted"), [(0, False), (15, True)])
+def test_an_inferred_outage_is_taken_back_if_the_probes_have_worked_all_the_time(working_since, is_counted):
+    outages = Outages()
+    inferred = Writes(at=20, state=WriteState.BLOCKED, inference=Inference(work=False, outage_since=10))
+    probes = ProbedWrites(worked=(working_since, 21))
+    for entry in (inferred, Writes(at=22, state=WriteState.GOOD, probes=probes, may_stop=True)):
+        outages.update(entry, woke_at=0, reported_starts=())
+    assert (outages.last is not None, outages.present) == (is_counted, None)
+
+
+def unknown_after_an_outage():
+    """The quorum was lost. Its voters are back, but no source names a leader, and nothing commits."""
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.run(10).dead, sidecars.leader = set(), "n1"
+    sidecars.evidence = {node: [status(Role.UNKNOWN, None, None)] for node in sidecars.stories}
+    sidecars.status = dict.fromkeys(sidecars.stories)
+    return sidecars.run(70)
+
+
+def test_a_page_stays_while_writes_are_unknown_and_its_last_message_has_no_length():
+    sidecars = unknown_after_an_outage()
+    assert (pages(sidecars), writes(sidecars), sidecars.view("n1").health.ending) == ({LOST}, {None}, ())
+    sidecars.status, sidecars.evidence = {node: {} for node in NODES}, {node: [] for node in NODES}
+    assert series(sidecars.run(10), "n1", LOST).resolution == "Writes work again. All voters work."
+    assert pages(sidecars.run(15)) == set()
+
+
+def test_a_commit_ends_that_page():
+    sidecars = unknown_after_an_outage()
+    sidecars.evidence = {node: [status(Role.UNKNOWN, None, None, commit_age=1.0)] for node in NODES}
+    assert pages(sidecars.run(25)) == set()
+
+
+def crash(sidecars, *nodes):
+    sidecars.dead, sidecars.leader = set(nodes), "" if len(nodes) > 1 else "n1"
+    sidecars.run(6).dead, sidecars.leader = set(), "n1"
+    return sidecars.run(12)
+
+
+def flapping(sidecars):
+    return {peer for check, peer in alerts(sidecars) if check == "peer_flapping"}
+
+
+def test_the_crashes_of_an_outage_open_no_ticket_but_two_further_ones_do():
+    sidecars = Sidecars()
+    for _ in range(4):
+        crash(sidecars, "n2", "n3")
+        assert flapping(sidecars) == set()
+    assert sidecars.run(30)["n1"].table.members["n2"].is_flapping(sidecars.now)
+    assert flapping(sidecars) == set()
+    assert flapping(crash(sidecars, "n3")) == set()
+    assert flapping(crash(sidecars, "n3")) == {"n3"}
