@@ -65,6 +65,7 @@ from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, better_url, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.recent_writes import recent_writes
+from raft_exporter.views.write_load import write_load
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
 from raft_exporter.web.alertmanager import (
     Alertmanager,
@@ -255,6 +256,7 @@ class Sidecar:
             restart_time=self.health.sidecar.restart_time,
             observer_trouble=self._observer.trouble,
             write_probe=self._node.write_probe,
+            load=write_load(self.state, self.health, self._node.busiest_request, self._now()),
         )
         return checkup(self.state, around, self._now())
 

@@ -57,6 +57,7 @@ def doctor(
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
     checks. The journal is shown during a problem, for an hour after it, and with --all in a terminal.
+    During a problem, it also measures the server's process for two seconds.
     """
     log_file = None if no_log else log_file
     is_brief = sys.stdout.isatty() and not show_all
@@ -68,7 +69,7 @@ def doctor(
         raise
     server = checkup.server or checkup.troubled
     is_here = server is not None and is_local_url(client.url) and server.host == socket.gethostname()
-    context = from_sidecar(client, is_beside_server=is_here)
+    context = from_sidecar(client, checkup.load, is_beside_server=is_here)
     diagnosis = Diagnosis(context, is_troubled=checkup.troubled is not None)
     elsewhere = _log_elsewhere(server, client, is_here=is_here) if server else []
     if server and not elsewhere:
@@ -79,6 +80,8 @@ def doctor(
         diagnosis.log = _read(log_file, [service], diagnosis.times.began).log_of(service, diagnosis.times)
     if server and not elsewhere:
         diagnosis.read_host(service, with_journal=not no_log)
+    elif context.namespace:
+        diagnosis.read_pod()
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
     has_problem = diagnosis.has_problem
     verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]

@@ -43,6 +43,7 @@ from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
+from raft_exporter.health.history.entry_rate import EntryRate
 from raft_exporter.health.history.log_lag import LogHistory
 from raft_exporter.health.history.trends import Trends, probed_writes
 from raft_exporter.health.history.write_periods import SAMPLE_INTERVAL
@@ -114,6 +115,11 @@ class HealthChecks:
     def recent_store_errors(self) -> int:
         """How many errors of the database are recent enough to raise ``store_failing``."""
         return self._trends.store_errors
+
+    @property
+    def entries(self) -> EntryRate:
+        """How many entries Raft adds per second."""
+        return self._trends.entries
 
     @property
     def log(self) -> LogHistory:

@@ -9,10 +9,12 @@ import asyncio
 import logging
 import os
 import pwd
+import re
 import stat
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from functools import lru_cache
+from pathlib import Path
 from typing import Final
 
 from raft_exporter.runtime.errors import system_reason
@@ -33,6 +35,8 @@ _PARTS: Final = {
 """The names of the files and directories that make up each part of the Raft data, on any system."""
 _FOLDERS: Final = ("", "raft", "server/raft")
 """The folders below the data directory in which the systems keep those files."""
+_SNAPSHOT_NAME: Final = re.compile(r"\d+-\d+-\d{13}\b")
+"""Matches the name of one of Raft's snapshots: its term, its index, and the Unix time in milliseconds."""
 _UNMAPPED: Final = 65534
 """The user id that Linux shows for a file whose real owner is not mapped into the process's user namespace.
 
@@ -107,6 +111,17 @@ def raft_paths(data_dir: str, parts: Iterable[str] = _PARTS) -> list[str]:
     return [f"{data_dir}/{folder}/{name}" for folder in _FOLDERS for part in parts for name in _PARTS[part]]
 
 
+def raft_entries(folder: Path) -> list[Path]:
+    """Return what belongs to Raft in one of its folders. That leaves out links, and backups.
+
+    Many guides put backups into a folder ``snapshots`` of the data directory. So in a folder of that name,
+    only what is named like one of Raft's snapshots counts.
+    """
+    with os.scandir(folder) as found:
+        entries = [Path(each.path) for each in found if not each.is_symlink()]
+    return [each for each in entries if folder.name != "snapshots" or _SNAPSHOT_NAME.match(each.name)]
+
+
 def _raft_folder(path: str) -> tuple[str, str]:
     """Return the directory with the folder ``raft``, and the owner of that folder."""
     for directory in (path, f"{path}/server"):
@@ -152,7 +167,6 @@ def _size(path: str) -> int | None:
         found = os.stat(path)
         if not stat.S_ISDIR(found.st_mode):
             return found.st_size
-        with os.scandir(path) as entries:
-            return sum(_size(each.path) or 0 for each in entries if not each.is_symlink())
+        return sum(_size(str(each)) or 0 for each in raft_entries(Path(path)))
     except (FileNotFoundError, NotADirectoryError):
         return None

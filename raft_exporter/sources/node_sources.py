@@ -45,6 +45,7 @@ from raft_exporter.sources.node_api.adapter import NO_SETTING, Adapter, Optional
 from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import NO_SERVER, Finder
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
+from raft_exporter.sources.node_api.metrics_summary import Requests
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, headers_of, tls_of
 from raft_exporter.sources.node_api.source import SOURCE as API
@@ -278,10 +279,20 @@ class NodeSources:
         if not self._up(API) and not self._up(OBSERVER):
             never = {name: advice for name, advice in self._api.advice.items() if advice == NO_SETTING}
             return needs.WHILE_API_IS_DOWN | never
+        advice = self._api.advice
+        if self._adapter is not None and self._adapter.summary.lacks_raft:
+            advice = needs.WITHOUT_RAFT_METRICS | advice
         if self._up(API) and all(isinstance(hint, OptionalHint) for hint in self.hints.values()):
             has_telemetry = self._up(TELEMETRY) or not class_of(self.kind).metrics_path
-            return needs.with_access(self.profile, has_telemetry=has_telemetry) | self._api.advice
-        return self._api.advice
+            return needs.with_access(self.profile, has_telemetry=has_telemetry) | advice
+        return advice
+
+    @property
+    def busiest_request(self) -> Requests:
+        """The server's most frequent kind of request, if its in-memory metrics have lately shown it."""
+        if self._adapter is None:
+            return Requests()
+        return self._adapter.summary.busiest(asyncio.get_running_loop().time())
 
     @property
     def error(self) -> str:

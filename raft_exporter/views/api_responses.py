@@ -169,6 +169,17 @@ class TroubledServer(Struct, frozen=True):
     """The usual name of the server's container in a pod."""
 
 
+class WriteLoad(Struct, frozen=True):
+    """The load on the cluster while writes are slow or fail. Rates are per second, and null if unknown."""
+
+    entries: float | None = None
+    """The Raft entries that the cluster adds at present."""
+    usual_entries: float | None = None
+    request: str = ""
+    """The server's most frequent kind of request. Empty unless it leads, and its metrics show that."""
+    requests: float = 0.0
+
+
 class Checkup(Struct, frozen=True, omit_defaults=True):
     """The results of all checks of the sidecar's set-up, as ``doctor`` prints them.
 
@@ -182,3 +193,5 @@ class Checkup(Struct, frozen=True, omit_defaults=True):
     """A warning in one sentence if members answer far more slowly than usual. Otherwise, it is empty."""
     server: TroubledServer | None = None
     """Where to find the server's log, even while the server works. Missing if it is on another host."""
+    load: WriteLoad | None = None
+    """Missing while writes are quick, and while the cluster has no leader."""

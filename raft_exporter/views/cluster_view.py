@@ -190,6 +190,8 @@ class MemberView(Struct, frozen=True):
     """Whether the member works, and the cluster would lose its quorum without it."""
     away_seconds: float | None = None
     """The time since the last contact, if the member is offline or this node is isolated. Else null."""
+    starting: bool = False
+    """Whether the server is known not to have finished starting."""
 
     @property
     def is_unlisted(self) -> bool:
@@ -662,6 +664,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
         term=readings.term(state, member, heard_at),
         last_log_index=readings.last_log_index(member, heard_at),
         sealed=state.is_sealed(peer, now),
+        starting=state.is_starting(peer, now),
         abandoned=member.abandoned,
         raft_id=member.answered_id,
         server_version=readings.server_version(state, peer, now),

@@ -29,6 +29,7 @@ from raft_exporter.health.checks.needs import (
     ADD_TELEMETRY,
     FIX_API,
     MAIN_LOOPS,
+    NO_RAFT_METRICS,
     WORKING_CODE,
     add_statsd,
     unheard_main_loops,
@@ -41,7 +42,7 @@ from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.sources.node_api.write_probe import WriteProbe
-from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer
+from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer, WriteLoad
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
 from raft_exporter.views.timers import timer_checks
@@ -108,6 +109,7 @@ class DiagnosticsInput(Struct, frozen=True):
     """The other systems that send their telemetry to this sidecar."""
     write_probe: WriteProbe | None = None
     """The write probe of this sidecar. None if it is off."""
+    load: WriteLoad | None = None
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -149,7 +151,9 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *write_probe_checks(around.write_probe, around.kind, state, now, api_fails=api_fails),
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
-            _foreign_telemetry(around) or _source("telemetry", state, around),
+            _foreign_telemetry(around)
+            or _without_raft_metrics(around)
+            or _source("telemetry", state, around),
             *timer_checks(state, now),
             *_members(state, around, now),
             *_different_settings(state, around, now),
@@ -160,6 +164,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
         around.server if _needs_log(state, around, now) else None,
         network_warning(state, now),
         around.server,
+        around.load,
     )
 
 
@@ -333,6 +338,14 @@ def _foreign_telemetry(around: DiagnosticsInput) -> Check | None:
     )
 
 
+def _without_raft_metrics(around: DiagnosticsInput) -> Check | None:
+    """Return the line about a server whose metrics lack Raft's. Its telemetry would lack them too."""
+    if NO_RAFT_METRICS not in around.advice.values():
+        return None
+    result = False if "telemetry" in around.sources else None
+    return Check("telemetry", result, "the server's metrics have none of Raft's", NO_RAFT_METRICS)
+
+
 def _how_to_add(source: str, around: DiagnosticsInput) -> str:
     """Return how to add a source, or an empty text if this program does not have it."""
     if source == "observer":
@@ -370,7 +383,7 @@ def _members(state: ClusterState, around: DiagnosticsInput, now: float) -> Itera
         if (state.node.id, peer) in around.links.failed and not member.probe_sign:
             port = _blocked_port(state, peer, around.links)
         else:
-            port = _raft_port(name, member, around, state.thresholds, now)
+            port = _starting(state, peer, now) or _raft_port(name, member, around, state.thresholds, now)
         yield _lost_address(port, member) if member is state.own and port.text == NO_ANSWER else port
         if peer == state.node.id or member.removed:
             continue
@@ -462,6 +475,13 @@ def _raft_port(
     return _failed_port(name, member, around, thresholds)
 
 
+def _starting(state: ClusterState, peer: str, now: float) -> Check | None:
+    if not state.is_starting(peer, now):
+        return None
+    hint = "wait while the start makes progress: a restart begins it again"
+    return Check(f"Raft port of {state.name_of(peer)}", False, "open, but the server is still starting", hint)
+
+
 def _blocked_port(state: ClusterState, peer: str, links: LinkDiagnosis) -> Check:
     """Return the line of ``doctor`` for a Raft port that is open, although this host can't connect to it."""
     name = state.name_of(peer)
@@ -522,7 +542,7 @@ def _failed_port(name: str, member: Member, around: DiagnosticsInput, thresholds
             name,
             False,
             "its host answers, but Raft does not",
-            "read its log: it may be hung, or have too many open files",
+            "read its log: it may be starting, overloaded or hung, or have too many open files",
         )
     return Check(name, False, NO_ANSWER, "check that its host is up, and reachable from here")
 

@@ -79,8 +79,14 @@ def test_without_a_free_inode_the_disk_is_full(files, free_files, free, monkeypa
 @pytest.mark.parametrize(
     ("files", "sizes"),
     [
-        ("vault.db raft/raft.db raft/snapshots/1/meta.json node-id", {"log": 1, "snapshots": 1, "state": 1}),
-        ("raft/wal/1.wal raft/wal/2.wal raft/snapshots/1/state.bin serf/local", {"log": 2, "snapshots": 1}),
+        (
+            "vault.db raft/raft.db raft/snapshots/2-9-1799100000000/meta.json node-id",
+            {"log": 1, "snapshots": 1, "state": 1},
+        ),
+        (
+            "raft/wal/1.wal raft/wal/2.wal raft/snapshots/2-9-1799100000000/state.bin serf/local",
+            {"log": 2, "snapshots": 1},
+        ),
         ("server/raft/raft.db alloc/1/raft.db", {"log": 1}),
         ("raft.db db.sqlite db.sqlite-wal wsnapshots/1/data.db", {"log": 1, "snapshots": 1, "state": 2}),
         ("raft", {}),

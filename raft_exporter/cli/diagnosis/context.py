@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from raft_exporter import config as configuration
+from raft_exporter.cli.diagnosis.leader_load import leader_load
 from raft_exporter.cli.host_sidecars import host_sidecars
 from raft_exporter.cli.other_systems import health_of
 from raft_exporter.cluster.addresses import host_of
@@ -21,7 +22,7 @@ from raft_exporter.health.alerts.status import UNKNOWN
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
 from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.storage import database
-from raft_exporter.views.api_responses import Event
+from raft_exporter.views.api_responses import Event, WriteLoad
 from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
 from raft_exporter.web.client import SidecarClient
 
@@ -54,16 +55,22 @@ class ClusterContext(NamedTuple):
     elsewhere: OtherSidecar | None = None
     """The answer of another sidecar that can judge the cluster, if the sidecar on this host can't."""
 
+    load: str = ""
+    """The line about the leader's load, while writes are slow or fail."""
+
     @property
     def healths(self) -> list[HealthView]:
         """The health from this sidecar, followed by another sidecar's health if ``elsewhere`` is set."""
         return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
 
 
-def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterContext:
+def from_sidecar(
+    client: SidecarClient, load: WriteLoad | None = None, *, is_beside_server: bool
+) -> ClusterContext:
     """Return the context from a running sidecar.
 
-    ``is_beside_server`` is whether that sidecar's server runs on the same host as this command.
+    ``load`` is from its checkup. ``is_beside_server`` is whether that sidecar's server runs on the same host
+    as this command.
     """
     context = ClusterContext(health_of(client), namespace=pod_namespace() if is_beside_server else "")
     with suppress(ClientError):
@@ -74,6 +81,7 @@ def from_sidecar(client: SidecarClient, *, is_beside_server: bool) -> ClusterCon
             address=host_of(address),
             data_dir=view.node.server_dir or view.node.data_dir or "",
             own_names=_own_names(view) if is_beside_server else frozenset(),
+            load=leader_load(client, view, load),
         )
         if context.health.status == UNKNOWN and _is_outside(view):
             context = context._replace(elsewhere=_ask_others(client, view.node.id))

@@ -7,16 +7,14 @@ from __future__ import annotations
 
 import os
 import stat
-import threading
 from collections import Counter
 from collections.abc import Iterable
-from concurrent.futures import Future
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from raft_exporter.cli.diagnosis import programs
 from raft_exporter.health.checks.node import DISK_FULL, DISK_FULL_SOON, LOG_GROWING
-from raft_exporter.sources.disk import raft_paths
+from raft_exporter.sources.disk import raft_entries, raft_paths
 
 _ABOUT_SPACE: Final = frozenset(check.name for check in (DISK_FULL, DISK_FULL_SOON, LOG_GROWING))
 _NEARLY_FULL: Final = 0.9
@@ -39,12 +37,8 @@ def what_fills(data_dir: str, checks: Iterable[str]) -> list[str]:
     blocks on a hung disk.
     """
     is_asked = not _ABOUT_SPACE.isdisjoint(checks)
-    result: Future[list[str]] = Future()
-    measuring = threading.Thread(target=lambda: result.set_result(_measure(data_dir, is_asked=is_asked)))
-    measuring.daemon = True
-    measuring.start()
     try:
-        return result.result(programs.TIMEOUT)
+        return programs.within(programs.TIMEOUT, lambda: _measure(data_dir, is_asked=is_asked))
     except TimeoutError:
         return [f"Can't measure Raft's files in {data_dir} within {programs.TIMEOUT:g} s."] * is_asked
 
@@ -84,7 +78,7 @@ def _allocated(path: Path, device: int) -> int:
         if found.st_dev != device:
             return 0
         if stat.S_ISDIR(found.st_mode):
-            return sum(_allocated(each, device) for each in path.iterdir() if not each.is_symlink())
+            return sum(_allocated(each, device) for each in raft_entries(path))
     except (FileNotFoundError, NotADirectoryError):
         return 0
     return found.st_blocks * 512

@@ -15,7 +15,9 @@ from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
 from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
+from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, process_lines
 from raft_exporter.cli.diagnosis.service import HostService
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.views.changes import HOUR, Change, cluster_changes, latest, past_problems
@@ -61,6 +63,7 @@ class Diagnosis:
         self._checks = [each.check for each in present]
         self._disk_use: list[str] = []
         self._pressure: list[str] = []
+        self._of_process: list[str] = []
         self._unread = ["the event log"] if context.events is None else []
         self.service = HostService("")
         self.log: ServerLog | None = None
@@ -81,12 +84,34 @@ class Diagnosis:
             changes = pool.submit(host.read, address, self._context.data_dir, with_journal=with_journal)
             disk = pool.submit(host_state.disk_faults, service, self._context.data_dir)
             use = pool.submit(disk_use.what_fills, self._context.data_dir, self._checks)
+            of_process = pool.submit(self._look_at_process)
             if with_journal and self.log is None and service.in_journal:
                 self.log = journal_log(service.in_journal, self.times)
         self.log = self.log and self.log._replace(is_running=service.process is not None)
         self._of_host += changes.result()
         self._unread += host.unread
         self._disk_faults, self._disk_use = disk.result(), use.result()
+        self._of_process = of_process.result()
+
+    def read_pod(self) -> None:
+        """Measure the data disk, which is all that a sidecar's container can see of the server."""
+        self._of_process = [*self._look_at_process(), *[IN_A_POD] * self._is_unwell]
+
+    def _look_at_process(self) -> list[str]:
+        if not self._is_unwell:
+            return []
+        return process_lines(self.service, self._context.data_dir, self._now, is_starting=self._is_starting)
+
+    @property
+    def _is_starting(self) -> bool:
+        """Whether the server has not finished starting, according to its sidecar, its sockets or systemd.
+
+        A server that is online is never called starting, even if systemd still waits for its API to open.
+        """
+        own, process = next((each for each in self._context.members if each.own), None), self.service.process
+        if process is None or process.is_paused or (own and own.judged_state is State.ONLINE):
+            return False
+        return bool(own and own.starting) or process.listens is False or bool(self.service.activating)
 
     @property
     def has_problem(self) -> bool:
@@ -99,10 +124,9 @@ class Diagnosis:
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
         is_unlisted = self.log and self.log.excerpt.is_unlisted and self._is_unwell
         unlisted = [_UNLISTED] if is_unlisted and not self._context.health.has_leader else []
-        state = (
-            Paragraph(text, "bold")
-            for text in (*unlisted, *self._disk_faults, *self._disk_use, *self._pressure)
-        )
+        load = [self._context.load] if self._context.load and not self._is_starting else []
+        unusual = (*unlisted, *self._disk_faults, *self._disk_use, *self._of_process, *load, *self._pressure)
+        state = (Paragraph(text, "bold") for text in unusual)
         return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
 
     def changes(self, fits: Fits | None) -> list[RenderableType]:

@@ -6,10 +6,10 @@ import re
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from pathlib import Path, PurePath
+from pathlib import Path
 from typing import Final
 
-from raft_exporter.cli.diagnosis.programs import ProgramOutput
+from raft_exporter.cli.diagnosis.mounts import mount_of
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.cluster.names import listed
 
@@ -55,29 +55,21 @@ def _is_read_only(folder: str, *, is_servers_host: bool) -> bool:
 
     On the server's own host (``is_servers_host``), both count. Elsewhere, only a read-only file system
     counts, because a sidecar's container can mount a healthy disk read-only on purpose.
-
-    The program ``realpath`` resolves the links, because a system call would block on a hung disk.
     """
-    path = PurePath(ProgramOutput("realpath", "--", folder).text().removesuffix("\n") or folder)
-    options_at: dict[PurePath, str] = {}
-    with suppress(OSError):
-        for line in (_PROC / "self/mountinfo").read_text(errors="replace").splitlines():
-            fields = line.split(" ")  # see proc_pid_mountinfo(5)
-            point = re.sub(r"\\([0-7]{3})", lambda escape: chr(int(escape[1], 8)), fields[4])
-            options_at[PurePath(point)] = f"{fields[5]},{fields[-1]}" if is_servers_host else fields[-1]
-    options = next((options_at[each] for each in (path, *path.parents) if each in options_at), "")
-    return not _READ_ONLY.isdisjoint(options.split(","))
+    mount = mount_of(folder, _PROC)
+    options = [*mount.options * is_servers_host, *mount.file_system_options] if mount else []
+    return not _READ_ONLY.isdisjoint(options)
 
 
 def _blocked_threads(processes: Sequence[Path]) -> int:
     """Return how many threads stay in one uninterruptible wait for ``_BLOCKED_FOR`` seconds."""
-    if waiting := set(_waits(processes)):
+    if waiting := set(waiting_threads(processes)):
         time.sleep(_BLOCKED_FOR)
-        waiting &= set(_waits(processes))
+        waiting &= set(waiting_threads(processes))
     return len(waiting)
 
 
-def _waits(processes: Sequence[Path]) -> Iterator[tuple[Path, str]]:
+def waiting_threads(processes: Sequence[Path]) -> Iterator[tuple[Path, str]]:
     """Yield each thread in state D with its counts of context switches, which change when it runs."""
     for process in processes:
         with suppress(OSError):  # the process has ended

@@ -1,17 +1,36 @@
-"""Runs a program of the host for a limited time."""
+"""Runs a program of the host, or a function that can block, for a limited time."""
 
 from __future__ import annotations
 
 import os
 import subprocess
 import threading
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
 from contextlib import suppress
-from typing import Final
+from typing import Final, TypeVar
 
 TIMEOUT: Final = 4.0
 """Seconds after which a program is killed, unless the caller sets another timeout."""
 _LONGEST_LINE: Final = 1 << 20
+_T = TypeVar("_T")
+
+
+def within(seconds: float, function: Callable[[], _T]) -> _T:
+    """Return the result of ``function``. TimeoutError if it needs more than ``seconds``.
+
+    A system call blocks on a hung disk. So the function runs in a thread that does not delay the exit.
+    """
+    result: Future[_T] = Future()
+
+    def run() -> None:
+        try:
+            result.set_result(function())
+        except Exception as error:
+            result.set_exception(error)
+
+    threading.Thread(target=run, daemon=True).start()
+    return result.result(seconds)
 
 
 class ProgramOutput:

@@ -12,6 +12,7 @@ from rich.styled import Styled
 from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.own_steps import without_self_references
+from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
@@ -69,12 +70,15 @@ def _problems(health: HealthView, context: ClusterContext) -> Iterator[Renderabl
 
 
 def process_state(process: ServerProcess | None, now: float) -> Iterator[RenderableType]:
-    """Yield a note for ``doctor`` if the server's process is paused, or does not listen on a port yet."""
+    """Yield a note for ``doctor`` if the server's process is paused, or does not listen on a port yet.
+
+    A start that has taken long gets a line from ``process_lines.py`` instead.
+    """
     if process and process.is_paused:
         yield Paragraph(
             f"The server process is paused. To resume it: kill -CONT {process.folder.name}", "bold"
         )
-    elif process and process.listens is False:
+    elif process and process.listens is False and now - process.started_at < LONG_START:
         yield Paragraph(
             f"On this host, the server process has run for {duration(now - process.started_at)}, and does "
             "not listen yet. If it is loading its data, a restart makes it start over.",

@@ -17,7 +17,9 @@ from raft_exporter.runtime.this_host import booted_at
 
 _PROC: Final = Path("/proc")
 _ALL: Final = "*.service"
-_PROPERTIES: Final = "Id,ExecStart,MainPID,NRestarts,FragmentPath,DropInPaths,EnvironmentFiles"
+_PROPERTIES: Final = (
+    "Id,ExecStart,MainPID,NRestarts,FragmentPath,DropInPaths,EnvironmentFiles,SubState,TimeoutStartUSec"
+)
 _ARGUMENTS: Final = re.compile(r"argv\[\]=(.*?) ; ")
 
 
@@ -57,6 +59,11 @@ class HostService(NamedTuple):
         """
         pids = [unit.get("MainPID", "0") for unit in self.units]
         return [self.process.folder] if self.process else [_PROC / pid for pid in pids if pid != "0"]
+
+    @property
+    def activating(self) -> list[Mapping[str, str]]:
+        """The units for which systemd still waits to hear that the server is ready."""
+        return [unit for unit in self.units if unit.get("SubState") == "start"]
 
     @property
     def in_journal(self) -> list[str]:

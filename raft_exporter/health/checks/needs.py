@@ -30,6 +30,10 @@ ADD_TELEMETRY: Final = (
     "--telemetry-url for its Prometheus endpoint"
 )
 FIX_API: Final = "the API of the node must answer first"
+NO_RAFT_METRICS: Final = (
+    "a metrics filter in the server's telemetry settings drops them, or this build of the server lacks them "
+    "(docs/systems.md). Until that is fixed, use the write probe to detect a hung leader"
+)
 CHECK_OTHERS: Final = "nothing to change on this host: give each member a sidecar, and run doctor there"
 
 
@@ -227,6 +231,9 @@ WHILE_API_IS_DOWN: Final = {need.name: FIX_API for need in (*_OF_API, COMMIT_TIM
 
 The advice is always to repair the API, because no other setting helps then.
 """
+
+WITHOUT_RAFT_METRICS: Final = {need.name: NO_RAFT_METRICS for need in (MAIN_LOOPS, COMMIT_TIMES)}
+"""The advice if the server's metrics arrive without any of Raft's. No other sink would get them either."""
 
 _ADD_SINK: Final = "give observer.Sink() to the go-metrics of hashicorp/raft (observer/README.md)"
 WITH_OBSERVER: Final = {need.name: CHECK_OTHERS for need in (MAIN_LOOPS, LOGS, TERMS)}

@@ -240,6 +240,11 @@ class LogHistory:
         return next(at for at, leader, _ in self._samples if leader > index)
 
     @property
+    def last_index(self) -> int | None:
+        """The leader's last log index. None if it is unknown."""
+        return self._samples[-1][1] if self._samples else None
+
+    @property
     def growth(self) -> float:
         """The entries per second by which the leader's log has grown in the last minute."""
         if len(self._samples) < 2:

@@ -19,6 +19,7 @@ from raft_exporter.health.history.bad_time import BadTime
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
+from raft_exporter.health.history.entry_rate import EntryRate
 from raft_exporter.health.history.interruptions import Interruptions
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
 from raft_exporter.health.history.outages import Outage
@@ -77,6 +78,7 @@ class Trends:
     def __init__(self) -> None:
         self.log = LogHistory()
         self.followers = SlowFollowers()
+        self.entries = EntryRate()
         self.leader_changes = 0
         """How often the leader changed in the last 15 minutes."""
         self.elections = Elections()
@@ -252,6 +254,7 @@ class Trends:
         self.log.update(logs, now)
         writes_are_slow = probes.are_slow or probes.lack_quick_write or bool(self.slow_commits)
         self.followers.update(state.members, self.log, now, writes_are_slow=writes_are_slow)
+        self.entries.update(self.log.last_index, now, writes_struggle=writes_are_slow or probes.fail)
 
 
 def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:

@@ -32,6 +32,7 @@ from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
+from raft_exporter.sources.node_api.metrics_summary import MetricsSummary
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
@@ -289,6 +290,8 @@ class Adapter(ABC):
         self.raft_requires_tls = False
         """Whether the node reports that its Raft port refuses connections without TLS."""
         self.product = Product()
+        self.summary = MetricsSummary()
+        """What the server's in-memory metrics show, for ``doctor``."""
         self.situation = Situation()
         """What the sidecar knows from its other sources. ``source.py`` sets it before each poll."""
         self._node = node

@@ -176,7 +176,7 @@ class Agent(Adapter):
         self._names: dict[str, str] = {}
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
-        self._intervals = Intervals()
+        self._intervals = Intervals(self.summary)
         self._role: Role | None = Role.UNKNOWN
         """The node's role in the last poll. None if that poll failed, for example during a restart."""
         self._metrics_from = NEVER

@@ -23,6 +23,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.node_api.adapter import OPTIONAL_SHARE
 from raft_exporter.sources.node_api.client import Api
+from raft_exporter.sources.node_api.metrics_summary import MetricsSummary
 from raft_exporter.sources.node_api.throttle import PATIENT
 from raft_exporter.sources.telemetry import timers
 from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
@@ -65,6 +66,7 @@ class _Sample(Struct, frozen=True, rename="pascal"):
 class _Interval(Struct, frozen=True, rename="pascal"):
     timestamp: str
     samples: tuple[_Sample, ...] | None = None
+    counters: tuple[_Sample, ...] | None = None
 
     @property
     def signs(self) -> Signs:
@@ -138,7 +140,8 @@ class Intervals:
     intervals end, the first requests are sent in each poll, until the timestamp in the answer changes.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, summary: MetricsSummary | None = None) -> None:
+        self._summary = summary or MetricsSummary()
         self.reset()
 
     def reset(self) -> None:
@@ -147,6 +150,7 @@ class Intervals:
         Without a leader, the main loop of a healthy node can be idle, which would look like a hang.
         """
         self._main_loop = MainLoop()
+        self._summary.restarted()
         self._open: tuple[asyncio.Task[_Interval | _Failure], float] | None = None
         """The request whose answer has not been used yet, and the time at which it was sent."""
         self._timestamp = ""
@@ -198,6 +202,7 @@ class Intervals:
         if interval.timestamp == self._timestamp:
             return []
         self._timestamp = interval.timestamp
+        self._summary.add((interval.samples or ()) + (interval.counters or ()), _SECONDS, now)
         if before == NEVER:
             # Skip the first interval: it can be incomplete, and the time of its end is unknown.
             return []

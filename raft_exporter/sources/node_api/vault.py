@@ -267,7 +267,7 @@ class VaultAdapter(Adapter):
         self._failed_forwarding: FailedForwarding | None = None
         self._names_active = False
         """Whether ``sys/leader`` has ever named another node. With ``redact_addresses``, it never does."""
-        self._intervals = Intervals()
+        self._intervals = Intervals(self.summary)
         self._failed_polls = 0
         self._was_active = False
         self._leads: bool | None = None

@@ -2,7 +2,6 @@
 
 import os
 import threading
-from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -35,7 +34,10 @@ def disk(tmp_path, monkeypatch):
     "files, listed",
     {
         "Vault": ({"vault.db": 1, "raft/raft.db": 2, "audit.log": 1}, "raft.db 2 MiB, vault.db 1 MiB"),
-        "Consul": ({"raft/wal/1.wal": 1, "raft/snapshots/2-9/state.bin": 2}, "snapshots 2 MiB, wal 1 MiB"),
+        "Consul": (
+            {"raft/wal/1.wal": 1, "raft/snapshots/2-9-1799100000000/state.bin": 2},
+            "snapshots 2 MiB, wal 1 MiB",
+        ),
         "Nomad": ({"server/raft/raft.db": 3, "alloc/a/raft.db": 1}, "raft.db 3 MiB"),
         "rqlite": ({"db.sqlite": 1, "wsnapshots/2-9/data.db": 2}, "wsnapshots 2 MiB, db.sqlite 1 MiB"),
     },
@@ -92,7 +94,7 @@ def test_one_unreadable_folder_hides_all_sizes(disk, monkeypatch):
 
     folder = disk({"vault.db": 1, "raft/wal/1.wal": 1}, used=2, free=0)
     with monkeypatch.context() as patch:
-        patch.setattr(Path, "iterdir", refuse)
+        patch.setattr("os.scandir", refuse)
         found = what_fills(folder, ())
     assert found == [f"Can't measure Raft's files in {folder}: Permission denied. Run this command as root."]
 
@@ -104,3 +106,10 @@ def test_a_hung_disk_is_not_waited_for(tmp_path, monkeypatch):
     found = what_fills(str(tmp_path), ["disk_full"]), what_fills(str(tmp_path), ())
     thawed.set()
     assert found == ([f"Can't measure Raft's files in {tmp_path} within 0 s."], [])
+
+
+@pytest.mark.parametrize("backup", ["snapshots/2027-01-04.snap", "raft/snapshots/daily/consul.snap"])
+def test_backups_in_the_data_directory_are_not_rafts_files(disk, backup):
+    (text,) = disk_use.what_fills(disk({"raft/wal/1.wal": 1, backup: 3}, used=4, free=0), ["disk_full"])
+    assert "Raft's files use 1 MiB (wal 1 MiB), other files use 3 MiB" in text
+    assert "Never delete" not in text

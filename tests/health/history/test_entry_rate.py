@@ -1,0 +1,25 @@
+"""The present and the usual rate of Raft's entries."""
+
+from raft_exporter.health.history.entry_rate import EntryRate
+
+
+def play(*phases):
+    """Each phase has its seconds, its entries per second, and whether writes struggle."""
+    rate, now, index = EntryRate(), 0, 0
+    for seconds, entries, struggle in phases:
+        for _ in range(seconds):
+            now, index = now + 1, index + (entries or 0)
+            rate.update(None if entries is None else index, now, writes_struggle=struggle)
+    return rate.present, rate.usual
+
+
+def test_a_flood_that_slows_writes_never_becomes_usual():
+    assert play((100, 2, False), (1000, 300, True)) == (300, 2)
+
+
+def test_a_new_sidecar_knows_no_usual_rate():
+    assert play((30, 2, False)) == (2, None)
+
+
+def test_an_unknown_log_has_no_present_rate():
+    assert play((100, 2, False), (1, None, False)) == (None, 2)
