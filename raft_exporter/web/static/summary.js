@@ -34,7 +34,7 @@ export function drawSummary({ node, quorum, members, health }) {
   const [writes, writesLevel] = failed && health.writes === null ? ["failing", "bad"] : WRITES[health.writes];
   setText(byId("writes"), writes);
   setAttribute(byId("writes"), "data-level", writesLevel);
-  setText(byId("commits"), failed ? failedSince(failed) : health.writes ? workingWrites(health, node) : "");
+  setText(byId("commits"), failed ? failedSince(failed) : health.writes ? workingWrites(health, node) : health.writes_text);
 }
 
 /** Return the latency and the rate of the writes, as far as they are known. */

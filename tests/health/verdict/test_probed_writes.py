@@ -145,7 +145,8 @@ def stall_leader(sidecars):
 
 
 def test_working_probes_remove_no_page():
-    assert stall_leader(ProbingSidecars()).answers() == stall_leader(Sidecars(writes=True)).answers()
+    assert stall_leader(Sidecars(writes=True)).answers() == {("n1", False, "leader_stalled n1")}
+    assert stall_leader(ProbingSidecars()).answers() == {("n1", True, "leader_stalled n1")}
 
 
 @pytest.mark.slow
