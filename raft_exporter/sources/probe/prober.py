@@ -3,6 +3,9 @@
 These rules keep the probes harmless (docs/development/hashicorp-raft.md): each member has one connection with
 at most one unanswered request. While a request is unanswered, the prober sends nothing, and opens and closes
 no connection. Each abandoned connection costs a stuck node a file descriptor, a goroutine and a buffer.
+
+An open connection proves nothing about new ones, which an election needs: most firewalls let established
+connections pass. So the prober regularly replaces a connection that works.
 """
 
 from __future__ import annotations
@@ -34,6 +37,8 @@ _SILENT_PORT_INTERVAL: Final = 60.0
 Such a port may need TLS, and its server logs each invalid request. Between the requests, the prober only
 opens a connection and half-closes it, to see whether a process closes it (``Connection.knock``).
 """
+_RENEWED_AFTER: Final = 10.0
+"""Seconds after which a connection that works is replaced. The new one also shows a renewed certificate."""
 
 
 _R_co = TypeVar("_R_co", covariant=True)
@@ -116,6 +121,10 @@ class Prober(ABC, Generic[R]):
 
     async def _probe(self) -> bool:
         """Probe once. Return True if an existing connection was closed, and a new one is needed at once."""
+        if self._connection is not None and self._is_due_for_renewal(self._connection):
+            # Close it only now, and not after the last answer. Between two probes, an open connection shows
+            # at once that the member's process has ended.
+            await self._disconnect()
         connection = self._connection
         is_new = connection is None
         if connection is None:
@@ -144,6 +153,9 @@ class Prober(ABC, Generic[R]):
         self._unanswered = 0
         await self._evaluate(result)
         return False
+
+    def _is_due_for_renewal(self, connection: Channel[R]) -> bool:
+        return self.clock.now() - connection.opened_at >= _RENEWED_AFTER
 
     def _knock(self, connection: Channel[R]) -> None:
         connection.knock()

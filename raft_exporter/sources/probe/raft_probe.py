@@ -14,7 +14,7 @@ from typing import Final, Self
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, expires_soon
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
@@ -27,11 +27,6 @@ from raft_exporter.sources.probe.wire import PING, PROBE, AnswerReader, RaftAnsw
 from raft_exporter.sources.tls import TlsLayer
 
 _MAX_ID: Final = 256
-_RENEWED_WITHIN: Final = 30.0
-"""Seconds after which the prober reconnects while the member's certificate expires soon.
-
-Only a new connection shows that the certificate has been renewed.
-"""
 
 _FIRST_PAUSE: Final = 2.0
 _LONGEST_PAUSE: Final = 60.0
@@ -151,7 +146,7 @@ class RaftProber(Prober[Reply]):
         super().__init__(peer, address, timing, report)
         self._protocol = protocol
         self._any_id = _is_address(peer, address)
-        self._opened_at = 0.0
+        self._is_at_term_zero = False
         self.only_touches = False
         """Whether the prober tests only that the port is open, without letting the server see the connection.
 
@@ -170,8 +165,11 @@ class RaftProber(Prober[Reply]):
         """Whether the port ignores the open probe, although other evidence shows a working main loop."""
 
     async def _open(self, timing: Timing) -> RaftConnection:
-        self._opened_at = time.monotonic()
         return await RaftConnection.open(*self.address, timing, self._protocol)
+
+    def _is_due_for_renewal(self, connection: Channel[Reply]) -> bool:
+        """Keep the connection to a node at term 0, which would log the first probe on each new one."""
+        return not self._is_at_term_zero and super()._is_due_for_renewal(connection)
 
     def _knock(self, connection: Channel[Reply]) -> None:
         if self.only_touches and isinstance(connection, Connection):
@@ -205,6 +203,7 @@ class RaftProber(Prober[Reply]):
 
     async def _evaluate(self, reply: Reply) -> None:
         answer = reply.answer
+        self._is_at_term_zero = answer.term == 0
         if answer.id not in {"", self.peer} and not self._any_id:
             await self._disconnect()
             self._log_bad_answer(f"expected the id {shown(self.peer)}, got {shown(answer.id)}")
@@ -224,9 +223,6 @@ class RaftProber(Prober[Reply]):
             certificate_lifetime=lifetime,
             answered_id=answer.id if self._any_id and is_text(answer.id, _MAX_ID) else "",
         )
-        is_due = left is not None and expires_soon(left, lifetime)
-        if is_due and time.monotonic() - self._opened_at > _RENEWED_WITHIN:
-            await self._disconnect()
 
 
 class TcpProber(RaftProber):

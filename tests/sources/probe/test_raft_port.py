@@ -16,7 +16,7 @@ from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import TlsError, WireError
-from raft_exporter.sources.probe import raft_probe
+from raft_exporter.sources.probe import prober
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftConnection
 from raft_exporter.sources.probe.wire import PROBE
@@ -128,16 +128,23 @@ async def test_the_expected_name_in_the_certificate_can_be_configured(tls):
     assert (await ask(front, "consul", replace(tls, server_name="server.dc1.consul"))).answer.id == "n2"
 
 
-@pytest.mark.parametrize(("days", "is_near"), [(0.05, True), (50, False)])
-async def test_the_end_of_the_certificate_is_reported_and_read_again_if_it_is_near(
-    days, is_near, tls, monkeypatch
+async def test_the_end_of_the_certificate_is_reported(tls):
+    front = Front(always(answer()), context=server_context(certificate(days=50)))
+    results = await probe(front, 5, protocol=PortProtocol.of("plain", tls))
+    assert (outcomes(results), front.connections) == ({Outcome.OK}, 1)
+    assert results[0].certificate_left == pytest.approx(50 * 86400, abs=3600)
+
+
+@pytest.mark.parametrize(("term", "is_replaced"), [(3, True), (0, False)])
+async def test_an_old_connection_is_replaced_unless_the_node_would_log_that(
+    term, is_replaced, tls, monkeypatch
 ):
-    monkeypatch.setattr(raft_probe, "_RENEWED_WITHIN", 0.0)
-    front = Front(always(answer()), context=server_context(certificate(days=days)))
+    monkeypatch.setattr(prober, "_RENEWED_AFTER", 0.0)
+    front = Front(always(answer(term=term)), context=server_context(certificate()))
     results = await probe(front, 5, protocol=PortProtocol.of("plain", tls))
     assert outcomes(results) == {Outcome.OK}
-    assert (front.connections >= 5) if is_near else (front.connections == 1)
-    assert results[0].certificate_left == pytest.approx(days * 86400, abs=3600)
+    assert (front.connections >= 5) if is_replaced else (front.connections == 1)
+    assert front.faults == []
 
 
 async def test_without_verification_any_certificate_is_valid():
