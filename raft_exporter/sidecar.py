@@ -143,7 +143,7 @@ class Sidecar:
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
-        self._certificates = CertificateFiles(self._tls_settings)
+        self._certificates = CertificateFiles(self._tls_settings, lambda: self._access.settings.chain)
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
         self._tasks = Tasks()
         self._booted_at = booted_at()
@@ -420,6 +420,7 @@ class Sidecar:
             api_may_wait=self._node.may_wait,
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),
+            other_scheme=self._others.with_other_scheme(),
             write_probe=self._node.write_probe.log.state(self._now()) if self._node.write_probe else None,
             test_alert=self._real() < self._test_alert_until,
             disabled=frozenset(self._config.checks.disabled),

@@ -43,7 +43,7 @@ groups:
       external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Not monitored. Prometheus can't scrape any sidecar."
-      description: "The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. If it was removed on purpose, remove its targets, and silence its alerts for two hours."
+      description: "The cluster's state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. With TLS, run raft-exporter doctor there: the certificates may have expired. If it was removed on purpose, remove its targets, and silence its alerts for two hours."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
@@ -164,7 +164,7 @@ groups:
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
-      description: "Check that it is running at {{$labels.instance}}."
+      description: "Check that it is running at {{$labels.instance}}. With TLS, run raft-exporter doctor there: its certificate may have expired."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 

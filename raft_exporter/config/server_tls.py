@@ -118,12 +118,26 @@ class TlsServerConfig(Struct, frozen=True):
         return self.client_auth_type == "RequireAndVerifyClientCert"
 
 
-def server_context(tls: TlsServerConfig, folder: Path, path: str, faults: Faults) -> ssl.SSLContext:
-    """Create the TLS context of the server. It is only usable if ``faults`` is empty afterwards.
+class ServedChain(Struct, frozen=True):
+    """The certificates that the server shows to its clients, and the file that they come from."""
 
-    Relative paths are relative to ``folder``. ``path`` is the key of the section ``tls`` in the file, for
-    error messages.
+    path: str
+    pem: bytes
+
+    def __repr__(self) -> str:
+        """Leave out the PEM data, because a certificate's file can contain its key too."""
+        return f"ServedChain({self.path})"
+
+
+def server_context(
+    tls: TlsServerConfig, file: Path, path: str, faults: Faults
+) -> tuple[ssl.SSLContext, ServedChain]:
+    """Return the server's TLS context and its chain. They are only usable if ``faults`` is empty afterwards.
+
+    ``file`` has the section ``tls``, and relative paths start at its folder. ``path`` is the key of that
+    section, for error messages.
     """
+    folder = file.parent
     certificate = _pem(tls.cert, tls.cert_file, folder, f"{path}.cert", faults)
     inline = None if tls.key is None else tls.key.reveal()
     key = _pem(inline, tls.key_file, folder, f"{path}.key", faults)
@@ -141,7 +155,8 @@ def server_context(tls: TlsServerConfig, folder: Path, path: str, faults: Faults
     elif tls.client_auth_type == "VerifyClientCertIfGiven":
         context.load_default_certs(ssl.Purpose.CLIENT_AUTH)
     context.verify_mode = _VERIFYING[tls.client_auth_type]
-    return context
+    source = folder / tls.cert_file if tls.cert_file else file
+    return context, ServedChain(str(source), certificate.content if certificate else b"")
 
 
 class _Pem(Struct, frozen=True):

@@ -21,7 +21,7 @@ from msgspec import Meta, Struct
 from raft_exporter.config import durations
 from raft_exporter.config.durations import parse_duration
 from raft_exporter.config.protection import in_use
-from raft_exporter.config.server_tls import TlsServerConfig, server_context
+from raft_exporter.config.server_tls import ServedChain, TlsServerConfig, server_context
 from raft_exporter.config.strict_yaml import (
     Faults,
     Notation,
@@ -101,6 +101,8 @@ class WebSettings:
 
     context: ssl.SSLContext | None = field(default=None, repr=False)
     """The TLS context of the server, or None without TLS."""
+    chain: ServedChain | None = None
+    """The certificates in ``context``."""
     requires_certificate: bool = False
     allowed_sans: frozenset[str] | None = None
     """The allowed Subject Alternative Names, normalized by ``san``.
@@ -160,13 +162,14 @@ def load(path: Path) -> WebSettings:
     tls = file.tls_server_config
     named = [path.parent / each for each in (tls.cert_file, tls.key_file, tls.client_ca_file) if each]
     state = before + state_of(named)
-    context = server_context(tls, path.parent, "tls_server_config", faults) if tls.wanted else None
+    context, chain = server_context(tls, path, "tls_server_config", faults) if tls.wanted else (None, None)
     _check(file, faults)
     faults.raise_any()
     headers = msgspec.to_builtins(file.http_server_config.headers)
     sans = tls.client_allowed_sans
     return WebSettings(
         context=context,
+        chain=chain,
         requires_certificate=tls.requires_certificate,
         allowed_sans=None if sans is None else frozenset(map(san, sans)),
         users=users,

@@ -1,6 +1,6 @@
 """Reads from certificate files when they expire, and which names they are valid for.
 
-The health checks use this to warn before the sidecar's own client certificates and CAs expire.
+The health checks use this to warn before the sidecar's own certificates and CAs expire.
 """
 
 from __future__ import annotations
@@ -17,7 +17,9 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.config.schema import TlsConfig
-from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
+from raft_exporter.config.server_tls import ServedChain
+from raft_exporter.health.inputs.certificates import SERVED_KEY, Certificate, CertificateFile, Purpose
+from raft_exporter.runtime.text import one_line
 from raft_exporter.runtime.watched_files import state_of
 
 _INTERVAL: Final = 5.0
@@ -28,33 +30,46 @@ _VERSION, _EXTENSIONS, _UTC_TIME, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x17, 0x8
 """The tags that identify these parts of a certificate in its DER encoding."""
 _ALTERNATIVE_NAMES: Final = bytes((0x55, 0x1D, 0x11))
 """The DER encoding of the id of the extension subjectAltName (2.5.29.17)."""
+_COMMON_NAME: Final = bytes((0x55, 0x04, 0x03))
+"""The DER encoding of the id of the attribute commonName (2.5.4.3)."""
+_BMP_STRING: Final = 0x1E
+_MAX_NAME: Final = 64
 
 
 class CertificateFiles:
     """Keeps ``files`` up to date with the certificates that the sidecar's TLS settings name.
 
-    ``settings`` returns those settings by their configuration key, such as ``probe.tls``.
+    ``settings`` returns those settings by their configuration key, such as ``probe.tls``. ``served`` returns
+    the certificate of the sidecar's own port. That one is not read from its file, because the sidecar keeps
+    serving the old certificate if a new one can't be used.
     """
 
-    def __init__(self, settings: Callable[[], Mapping[str, TlsConfig | None]]) -> None:
+    def __init__(
+        self,
+        settings: Callable[[], Mapping[str, TlsConfig | None]],
+        served: Callable[[], ServedChain | None] = lambda: None,
+    ) -> None:
         self.files: tuple[CertificateFile, ...] = ()
         self._settings = settings
+        self._served = served
         self._state: object = None
 
     async def run(self) -> None:
         """Read the files whenever they change."""
         while True:
-            if paths := dict(_paths(self._settings())):
-                await asyncio.to_thread(self._read, paths)
+            paths, served = dict(_paths(self._settings())), self._served()
+            if paths or served:
+                await asyncio.to_thread(self._read, paths, served)
             else:
                 self.files, self._state = (), None
             await asyncio.sleep(_INTERVAL)
 
-    def _read(self, paths: Mapping[str, str]) -> None:
-        state = paths, state_of(paths.values())
+    def _read(self, paths: Mapping[str, str], served: ServedChain | None) -> None:
+        state = paths, state_of(paths.values()), served
         if state != self._state:
             self._state = state
-            self.files = tuple(file for key, path in paths.items() if (file := read(key, path)))
+            own = _limiting(SERVED_KEY, served.path, served.pem) if served else None
+            self.files = tuple(filter(None, [own, *(read(key, path) for key, path in paths.items())]))
 
 
 def _paths(settings: Mapping[str, TlsConfig | None]) -> Iterator[tuple[str, str]]:
@@ -72,10 +87,15 @@ def read(key: str, path: str) -> CertificateFile | None:
     the last one, because one is enough, as during a rotation. Return None if the file has no readable
     certificate: the connection that uses the file then reports the error.
     """
-    with suppress(OSError, ValueError, IndexError), Path(path).open("rb") as file:
-        found = _certificates(file.read(_MAX_BYTES))
-        limiting = max if key.endswith(".ca_file") else min
-        return CertificateFile(key, path, limiting(found, key=lambda certificate: certificate.unix_end))
+    with suppress(OSError, ValueError), Path(path).open("rb") as file:
+        return _limiting(key, path, file.read(_MAX_BYTES))
+    return None
+
+
+def _limiting(key: str, path: str, pem: bytes) -> CertificateFile | None:
+    with suppress(ValueError, IndexError):
+        choose = max if Purpose.of(key) is Purpose.CA else min
+        return CertificateFile(key, path, choose(certificates_in(pem), key=lambda each: each.unix_end))
     return None
 
 
@@ -85,11 +105,12 @@ def chain_end(pem: str) -> float:
     Return infinity if the chain is damaged.
     """
     with suppress(ValueError, IndexError):
-        return min(certificate.unix_end for certificate in _certificates(pem.encode()))
+        return min(certificate.unix_end for certificate in certificates_in(pem.encode()))
     return math.inf
 
 
-def _certificates(pem: bytes) -> list[Certificate]:
+def certificates_in(pem: bytes) -> list[Certificate]:
+    """Return the certificates in PEM data. ValueError or IndexError if one is damaged."""
     return [_validity(base64.b64decode(text)) for text in _PEM.findall(pem)]
 
 
@@ -118,11 +139,20 @@ def _signed_part(der: bytes) -> list[tuple[int, bytes]]:
 
 def _validity(der: bytes) -> Certificate:
     """Return the validity of a certificate (RFC 5280, 4.1). The module ``ssl`` can't read it from a file."""
-    _serial, _algorithm, _issuer, validity, *_ = (
+    _serial, _algorithm, _issuer, validity, subject, *_ = (
         value for tag, value in _signed_part(der) if tag != _VERSION
     )
     start, end = (_unix_time(*element) for element in _elements(validity))
-    return Certificate(start, end)
+    return Certificate(start, end, name=_common_name(subject))
+
+
+def _common_name(subject: bytes) -> str:
+    for _, attributes in _elements(subject):
+        (_, kind), (tag, value) = _content(attributes)
+        if kind == _COMMON_NAME:
+            text = value.decode("utf-16-be" if tag == _BMP_STRING else "utf-8", errors="replace")
+            return one_line(text)[:_MAX_NAME]
+    return ""
 
 
 def _elements(der: bytes) -> list[tuple[int, bytes]]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import ssl
 from pathlib import Path
 from typing import Any, Final
@@ -24,6 +25,7 @@ _SIGNS: Final = {
     64: Sign.CERTIFICATE_LACKS_NAME,  # IP_ADDRESS_MISMATCH
 }
 """What each of OpenSSL's X509_V_ERR codes shows about the server's certificate, such as its expiry."""
+_NO_TLS: Final = ("WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG")
 
 
 def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContext:
@@ -54,6 +56,15 @@ def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContex
     return context
 
 
+@functools.cache
+def unverified_context() -> ssl.SSLContext:
+    """Return a context that accepts any certificate. Use it only to find out whether a port speaks TLS."""
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    return context
+
+
 def certificate_of(connection: ssl.SSLObject) -> Certificate | None:
     """Return the certificate of the other side. None if it is not verified."""
     fields: dict[str, Any] | None = connection.getpeercert()
@@ -72,6 +83,11 @@ def sign_of(error: BaseException | None) -> Sign | None:
     if error is None:
         return None
     return _SIGNS.get(getattr(error, "verify_code", 0)) or sign_of(error.__cause__)
+
+
+def is_plain_answer(error: object) -> bool:
+    """Return whether a TLS handshake has failed because the other side has answered in plain HTTP."""
+    return getattr(error, "reason", None) in _NO_TLS
 
 
 def _no_passphrase() -> str:

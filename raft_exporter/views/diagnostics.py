@@ -34,7 +34,7 @@ from raft_exporter.health.checks.needs import (
     add_statsd,
     unheard_main_loops,
 )
-from raft_exporter.health.inputs.certificates import CertificateFile
+from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
@@ -131,6 +131,12 @@ _RESTORE_FILE = (
 _REPLACE_CERTIFICATE = (
     "the server's certificate is not trusted: give it one that the other servers accept, and reload it"
 )
+_RENEWALS = {
+    Purpose.CLIENT: "renew the file, on each host with a copy; the sidecar picks it up by itself",
+    Purpose.SERVED: "renew it and its key, because Prometheus and the other sidecars need a valid one; the "
+    "sidecar picks them up by itself",
+    Purpose.CA: "add a new CA to this file on all hosts, and only then issue certificates from it",
+}
 _UNTIL_FIXED = "unknown until the checks of the API pass"
 
 
@@ -197,7 +203,7 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
 def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
     for file in around.certificate_files:
         is_due = file.is_due(around.unix_time)
-        hint = "renew the file, on each host with a copy; the sidecar picks it up by itself" if is_due else ""
+        hint = _RENEWALS[file.purpose] if is_due else ""
         yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)
 
 

@@ -554,7 +554,7 @@ STORE_ERRORS: Final = Metric(
 CERTIFICATE_EXPIRY: Final = Metric(
     "raft_exporter_certificate_expiry_timestamp_seconds",
     _G,
-    "Unix time at which one of the sidecar's own client certificates or CAs expires. key is its setting.",
+    "Unix time at which one of the sidecar's own certificates or CAs expires. key is its setting.",
     ("key",),
 )
 INTERNAL_ERROR_COUNT: Final = Metric(

@@ -268,4 +268,7 @@ def sidecar_down(node, name="", **more):
     """Return the expected RaftExporterDown."""
     summary = f"Prometheus can't scrape the sidecar on {name or node}."
     labels = {"peer": node, "instance": f"{node}:19641", "job": "raft"} | more
-    return other("RaftExporterDown", summary, f"Check that it is running at {node}:19641.", **labels)
+    expired = "With TLS, run raft-exporter doctor there: its certificate may have expired."
+    return other(
+        "RaftExporterDown", summary, f"Check that it is running at {node}:19641. {expired}", **labels
+    )

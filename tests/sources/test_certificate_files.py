@@ -6,9 +6,13 @@ from pathlib import Path
 
 import pytest
 import trustme
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
 
 from raft_exporter.config.schema import TlsConfig
+from raft_exporter.config.server_tls import ServedChain
 from raft_exporter.sources.certificate_files import CertificateFiles, read
+from tests.waiting import until
 
 CA = trustme.CA()
 SOON, LATE = datetime(2031, 5, 4, 3, 2, 1, tzinfo=UTC), datetime(2061, 5, 4, tzinfo=UTC)
@@ -44,6 +48,25 @@ def test_a_chain_expires_with_its_first_certificate_and_cas_with_the_last(key, e
 def test_a_missing_or_damaged_file_has_no_expiry(body, tmp_path):
     path = written(tmp_path, b"-----BEGIN CERTIFICATE-----\n%s\n-----END CERTIFICATE-----" % (body or b""))
     assert read("tls.cert_file", f"{path}.missing" if body is None else path) is None
+
+
+def test_a_ca_has_its_name(tmp_path):
+    authority = x509.load_pem_x509_certificate(CA.cert_pem.bytes())
+    key = serialization.load_pem_private_key(CA.private_key_pem.bytes(), None)
+    name = x509.Name.from_rfc4514_string("CN=Büro\\0ACA,O=Example")
+    builder = x509.CertificateBuilder(name, name, authority.public_key(), 1, START, SOON)
+    path = written(tmp_path, builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
+    assert read("tls.ca_file", path).certificate.name == "Büro\\nCA"
+
+
+async def test_the_served_certificate_counts_and_not_its_file(tmp_path):
+    path = written(tmp_path, pem(LATE))  # a renewal that the sidecar could not load
+    files = CertificateFiles(dict, lambda: ServedChain(path, pem(SOON)))
+    task = asyncio.create_task(files.run())
+    await until(lambda: files.files)
+    task.cancel()
+    (file,) = files.files
+    assert (file.key, file.path, file.certificate.unix_end) == ("web.config_file", path, SOON.timestamp())
 
 
 async def test_a_renewed_file_is_read_again(tmp_path, monkeypatch):

@@ -6,10 +6,31 @@ these expire, and can name a new certificate as the reason why a node has no lea
 
 from __future__ import annotations
 
+from enum import Enum, auto
+from typing import Final
+
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, expires_soon
 from raft_exporter.health.inputs.durations import expiry
+
+SERVED_KEY: Final = "web.config_file"
+"""The setting that leads to the certificate of the sidecar's own port."""
+_CA_NOTICE: Final = 90 * 86_400.0
+
+
+class Purpose(Enum):
+    """What the sidecar uses a file of certificates for."""
+
+    SERVED = auto()
+    """It shows this certificate to Prometheus and the other sidecars."""
+    CLIENT = auto()
+    CA = auto()
+
+    @classmethod
+    def of(cls, key: str) -> Purpose:
+        """Return the purpose of the file that a setting names, such as ``probe.tls.ca_file``."""
+        return cls.SERVED if key == SERVED_KEY else cls.CA if key.endswith(".ca_file") else cls.CLIENT
 
 
 class Certificate(Struct, frozen=True):
@@ -19,6 +40,8 @@ class Certificate(Struct, frozen=True):
     unix_end: float
     issuer: str = ""
     dns_names: frozenset[str] = frozenset()
+    name: str = ""
+    """The common name of its subject, if it is known."""
 
     @property
     def lifetime(self) -> float:
@@ -33,13 +56,28 @@ class CertificateFile(Struct, frozen=True):
     path: str
     certificate: Certificate
 
+    @property
+    def purpose(self) -> Purpose:
+        """What the sidecar uses the file for."""
+        return Purpose.of(self.key)
+
     def when(self, unix_time: float) -> str:
         """Return a sentence with the file and its expiry."""
-        return f"{self.path} ({self.key}) {expiry(self.certificate.unix_end - unix_time)}."
+        what = f"{self.path} ({self.key})"
+        if self.purpose is Purpose.CA and self.certificate.name:
+            what = f'The CA "{self.certificate.name}" in {what}'
+        return f"{what} {expiry(self.certificate.unix_end - unix_time)}."
 
     def is_due(self, unix_time: float) -> bool:
-        """Return whether the file is due for renewal."""
-        return expires_soon(self.certificate.unix_end - unix_time, self.certificate.lifetime)
+        """Return whether the file is due for renewal.
+
+        A new CA must reach every client, which takes weeks. So a CA is due 90 days ahead, or in the last
+        quarter of its lifetime if that is shorter. For example, a CA for 120 days is due 30 days ahead.
+        """
+        left, lifetime = self.certificate.unix_end - unix_time, self.certificate.lifetime
+        if self.purpose is Purpose.CA:
+            return left < min(_CA_NOTICE, lifetime / 4)
+        return expires_soon(left, lifetime)
 
 
 class CertificateHistory:

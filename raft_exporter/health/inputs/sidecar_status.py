@@ -41,7 +41,7 @@ class SidecarStatus(Struct, frozen=True):
     """The size of each part of the node's Raft data."""
     api_certificate: Certificate | None = None
     certificate_files: tuple[CertificateFile, ...] = ()
-    """The sidecar's own client certificates and CAs."""
+    """The sidecar's own certificates and CAs."""
     api_sign: Sign | None = None
     """The fault that requests to the node's API show, such as an expired certificate. None without one."""
     unix_time: float = 0.0
@@ -86,6 +86,8 @@ class SidecarStatus(Struct, frozen=True):
     """The kind of ``node_error``, such as ``sealed``."""
     clocks: Mapping[str, float] = {}
     """The seconds by which the clock of each other sidecar is ahead of this one's, by member id."""
+    other_scheme: frozenset[str] = frozenset()
+    """The members whose sidecar uses TLS although this one does not, or the other way round."""
     booted_at: float = 0.0
     """The Unix time at which this host booted, or 0."""
     uses_reports: bool = True

@@ -33,8 +33,9 @@ from raft_exporter.sources.http import read_body
 from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.addresses import SidecarPlace
 from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
+from raft_exporter.sources.sidecars.other_scheme import OtherScheme
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
-from raft_exporter.sources.sidecars.refusals import HINTS, NoReportError, no_report
+from raft_exporter.sources.sidecars.refusals import NoReportError, no_report
 from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode, decode_unnamed
@@ -104,6 +105,7 @@ class ReportFetcher(FetchLoop):
         """Whether the other sidecar's last answer was that it does not know its node's id."""
         self.hint = ""
         """How to fix the last failed request for a report. Empty without a failure, or if that is unknown."""
+        self._scheme = OtherScheme(place.url)
         self._wall = wall
         self._is_host_known = False
         """Whether a valid report has come from this URL.
@@ -114,6 +116,11 @@ class ReportFetcher(FetchLoop):
         self._logged_up: bool | None = None
         """Whether the last log message said that reports arrive. None before the first message."""
 
+    @property
+    def has_other_scheme(self) -> bool:
+        """Whether only one of the two sidecars has used TLS lately."""
+        return self._scheme.is_recent()
+
     async def _poll(self) -> None:
         loop = asyncio.get_running_loop()
         began = loop.time()
@@ -123,6 +130,7 @@ class ReportFetcher(FetchLoop):
             message = self._read(body, proved=proved)
         except NoReportError as error:
             self._failed(error)
+            self.hint = await self._scheme.explain(error) or self.hint
             return
         self._is_host_known, self._lacks_id, self.hint = True, False, ""
         self._received(message.report, took)
@@ -225,7 +233,7 @@ class ReportFetcher(FetchLoop):
         self._missed(error.outcome, host_answered=answered and is_same_host, node=error.node)
         if error.node.cluster_id:
             self._callbacks.evidence(error.node.as_report(self.peer))
-        self.hint = HINTS.get(error.reason or "", "")
+        self.hint = error.hint
         if error.reason is not None:
             self._callbacks.rejected(error.reason)
         if self._failures == _LOGGED_AFTER and self._logged_up is not False:

@@ -148,6 +148,10 @@ class OtherSidecars:
         """Return, by member, why its sidecar returned no report and how to fix that."""
         return {fetcher.peer: fetcher.hint for fetcher in self._fetchers.workers() if fetcher.hint}
 
+    def with_other_scheme(self) -> frozenset[str]:
+        """Return the members whose sidecar uses TLS although this one does not, or the other way round."""
+        return frozenset(fetcher.peer for fetcher in self._fetchers.workers() if fetcher.has_other_scheme)
+
     async def close(self) -> None:
         """Stop all fetchers."""
         if leaving := self._fetchers.stop():

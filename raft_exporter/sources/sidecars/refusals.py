@@ -8,9 +8,10 @@ from typing import Final
 
 import aiohttp
 
-from raft_exporter.cluster.evidence import Outcome
+from raft_exporter.cluster.evidence import Outcome, Sign
 from raft_exporter.sources.probe.connection import outcome_of
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
+from raft_exporter.sources.tls import sign_of
 
 REJECTIONS: Final = (
     *("status", "content_type", "too_large", "malformed", "version", "wrong_node", "broken", "tls"),
@@ -40,6 +41,13 @@ HINTS: Final = {
     "wrong_node": "another node's sidecar responds there",
 }
 """How to fix a problem, by reason."""
+CERTIFICATE_HINTS: Final[dict[Sign | None, str]] = {
+    Sign.EXPIRED: "its certificate or the CA has expired: raft-exporter doctor there names the file",
+    Sign.OTHER_CA: "its certificate is from a CA that reports.tls.ca_file lacks here",
+    Sign.CERTIFICATE_LACKS_NAME: "its certificate lacks the host of its Raft address, or the name in "
+    "reports.tls.server_name",
+}
+"""The hints for the reason ``tls``, if the error shows what is wrong with the other sidecar's certificate."""
 
 
 class NoReportError(Exception):
@@ -61,6 +69,12 @@ class NoReportError(Exception):
         self.reason = reason
         self.detail = detail
         super().__init__(reason)
+
+    @property
+    def hint(self) -> str:
+        """How to fix the problem. Empty if that is unknown."""
+        error = self.detail if isinstance(self.detail, BaseException) else None
+        return CERTIFICATE_HINTS.get(sign_of(error)) or HINTS.get(self.reason or "", "")
 
 
 def no_report(error: Exception) -> NoReportError:
