@@ -46,7 +46,7 @@ def _base_url(_: click.Context, __: click.Parameter, text: str) -> SplitResult:
     default=local_url,
     callback=_base_url,
     help="URL of the sidecar, or unix:/path of its socket. Default: the sidecar on this host. On loopback "
-    "addresses, the certificate is not verified.",
+    "addresses, the certificate is not verified. For others, SSL_CERT_FILE can name the CA.",
 )
 def healthcheck(url: SplitResult) -> None:
     """Check that a sidecar responds.
@@ -80,7 +80,14 @@ def _request(url: SplitResult) -> str | None:
         over_socket.sock = connect(url.path)
         return _check_status(over_socket, "")
     if url.scheme == "http":
-        return _check_status(http.client.HTTPConnection(host, url.port), url.path)
+        try:
+            return _check_status(http.client.HTTPConnection(host, url.port), url.path)
+        except ConnectionResetError:
+            # A port with TLS closes a plain connection without an answer.
+            if not _speaks_tls(host, url.port or http.client.HTTP_PORT):
+                raise
+            if url.geturl() != LOCAL_URL:
+                return "it requires TLS; try https"
     connection = http.client.HTTPSConnection(host, url.port, context=_tls_context(host))
     try:
         return _check_status(connection, url.path)
@@ -101,11 +108,27 @@ def _check_status(connection: http.client.HTTPConnection, path: str) -> str | No
     return None if status in _HEALTHY else f'it answers "{http.client.responses.get(status, status)}"'
 
 
+def _speaks_tls(host: str, port: int) -> bool:
+    with contextlib.closing(http.client.HTTPSConnection(host, port, context=_unverified())) as connection:
+        try:
+            connection.connect()
+        except (ssl.SSLError, ConnectionError):
+            return False
+    return True
+
+
 def _tls_context(host: str) -> ssl.SSLContext:
-    if not _is_loopback(host):
-        return ssl.create_default_context()
-    # Do not verify the certificate on loopback. The certificate is for the name that other hosts use, and
-    # nothing can intercept a loopback connection.
+    if _is_loopback(host):
+        # The certificate is for the name that other hosts use, and nothing can intercept a loopback
+        # connection.
+        return _unverified()
+    context = ssl.create_default_context()
+    # Accept the same CAs as the sidecars, such as an intermediate one without its root.
+    context.verify_flags = context.verify_flags & ~ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
+    return context
+
+
+def _unverified() -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE

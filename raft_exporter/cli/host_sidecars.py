@@ -7,14 +7,17 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
+from msgspec.structs import replace
+
 from raft_exporter import config as configuration
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_listen_address
-from raft_exporter.config.schema import DEFAULT_LISTEN
-from raft_exporter.runtime.errors import ClientError, ConfigError
+from raft_exporter.config.schema import DEFAULT_LISTEN, TlsConfig
+from raft_exporter.runtime.errors import ClientError, ConfigError, StartError
+from raft_exporter.runtime.secret import Secret, secret_lines
 from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.runtime.units import PLAIN, Unit, units
-from raft_exporter.web.client import SidecarClient
+from raft_exporter.web.client import Credentials, SidecarClient
 
 USUAL_PORTS: Final[Sequence[int]] = range(19641, 19741)
 """The ports for sidecars. ``setup`` gives each new sidecar the first one that is free."""
@@ -27,6 +30,8 @@ class HostSidecar(NamedTuple):
     unit: Unit
     url: str
     port: int | None
+    config: Config | None = None
+    """Its configuration. None if this user can't read it."""
 
     @property
     def option(self) -> str:
@@ -36,6 +41,24 @@ class HostSidecar(NamedTuple):
     def is_at(self, url: str) -> bool:
         """Return whether a URL leads to this sidecar."""
         return url == self.url or (is_on_host(url) and (urlsplit(url).port or -1) == self.port)
+
+    def for_others(self, credentials: Credentials, tls: TlsConfig) -> tuple[Credentials, TlsConfig]:
+        """Return how a command connects to the other sidecars of this one's cluster.
+
+        The user's ``credentials`` and ``tls`` come first. The token and the TLS files in the sidecar's
+        configuration complete them, so that root needs no options on a server.
+        """
+        if self.config is None:
+            return credentials, tls
+        if credentials.authorization() is None and self.config.web.token_file:
+            with suppress(StartError, IndexError):
+                credentials = Credentials(Secret(secret_lines(self.config.web.token_file)[0]))
+        configured = self.config.reports.tls
+        if tls.ca_file:
+            configured = replace(configured, ca_file=tls.ca_file, verify=True)
+        if tls.cert_file:
+            configured = replace(configured, cert_file=tls.cert_file, key_file=tls.key_file)
+        return credentials, configured
 
 
 def is_on_host(url: str) -> bool:
@@ -87,7 +110,7 @@ def sidecar_of(unit: Unit) -> HostSidecar:
     has_default_socket = config.web.socket is None and (unit.instance or unit == PLAIN)
     socket = str(unit.socket) if has_default_socket else config.web.socket
     port = port_of(config)
-    return HostSidecar(unit, f"unix:{socket}" if socket else _local_url(port), port)
+    return HostSidecar(unit, f"unix:{socket}" if socket else _local_url(port), port, config)
 
 
 def port_of(config: Config) -> int:

@@ -7,6 +7,7 @@ import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, Final
+from urllib.parse import urlsplit
 
 import click
 
@@ -52,7 +53,11 @@ class SidecarChoice:
 
     def __init__(self, url: str | None, system: str | None, tls: TlsConfig) -> None:
         self.url, self.system, self.tls = url, system, tls
-        self._connect = functools.partial(SidecarClient, credentials=_credentials(), tls=tls)
+        self._credentials = _credentials()
+        if url and self._credentials.authorization() and _is_plain_to_another_host(url):
+            secret = TOKEN if self._credentials.token else PASSWORD
+            text = f"{secret} travels unencrypted to {one_line(url)}. Use TLS, or run this on that host"
+            show(f"raft-exporter: warning: {text}", err=True)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
         """The sidecars of this host among which a command chooses.
@@ -119,6 +124,29 @@ class SidecarChoice:
             return self._by_system()
         return self.candidates or {"": self._default}
 
+    def _connect(self, url: str) -> SidecarClient:
+        """Return the client for a URL. Within a cluster of this host, it uses the local sidecar's files."""
+        given = self._credentials, self.tls
+        client = self._of_member(url) or SidecarClient(url, *given)
+        if own := next((each for each in self._all if each.is_at(url)), None):
+            client.for_others = own.for_others(*given)
+        return client
+
+    def _of_member(self, url: str) -> SidecarClient | None:
+        """Return the client for an https URL that a sidecar of this host lists as that of a member.
+
+        Any other URL must not get this host's token, because the same CA can certify other programs too.
+        """
+        for own in self._all if url.startswith("https:") else ():
+            if own.config is not None and own.url.startswith("unix:"):
+                local = SidecarClient(own.url)
+                local.for_others = own.for_others(self._credentials, self.tls)
+                with suppress(ClientError):
+                    for client in local.sidecars().values():
+                        if client.url == url.rstrip("/"):
+                            return client
+        return None
+
     def _by_system(self) -> dict[str, SidecarClient]:
         clients: dict[str, SidecarClient] = {}
         for each in self._all:
@@ -153,6 +181,12 @@ class SidecarChoice:
     @functools.cached_property
     def _default(self) -> SidecarClient:
         return self.one()
+
+
+def _is_plain_to_another_host(url: str) -> bool:
+    with suppress(ValueError):  # the request reports an invalid URL
+        return url.startswith("http:") and urlsplit(url).port != 0 and not is_on_host(url)
+    return False
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:

@@ -26,7 +26,6 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system_reason
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.runtime.system_cas import system_cas
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views.api_responses import (
     ActiveOverrides,
@@ -41,6 +40,7 @@ from raft_exporter.views.cluster_view import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.member_lookup import find_members
 from raft_exporter.views.wording import names
+from raft_exporter.web.client_tls import TlsAdapter, tls_fault
 
 _TIMEOUT: Final = 5.0
 _PIECE: Final = 64 * 1024
@@ -52,6 +52,11 @@ _FIRST_SECONDS: Final = 10.0
 """Seconds that a sidecar can need after its start to hear from its node and from the other sidecars."""
 
 _HINT: Final = " (set RAFT_EXPORTER_TOKEN, or RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"
+_WRONG_TOKEN: Final = (
+    " (it rejects the token: set RAFT_EXPORTER_TOKEN to the content of its web.token_file, or use "  # noqa: S105
+    "RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD instead)"
+)
+_WRONG_PASSWORD: Final = " (it rejects RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"  # noqa: S105
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
 _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
@@ -142,10 +147,10 @@ class SidecarClient:
         if url.startswith("unix:"):
             self._base = "http://localhost"
             self._session.mount(self._base, _SocketAdapter(url.removeprefix("unix:")))
-        self._session.verify = tls.ca_file or system_cas() or True
-        if tls.cert_file is not None:
-            self._session.cert = (tls.cert_file, tls.key_file) if tls.key_file else tls.cert_file
-        self._credentials, self._tls = credentials, tls
+        self._session.mount("https://", TlsAdapter(self.url, tls))
+        self._credentials = credentials
+        self.for_others = credentials, tls
+        """The credentials and the TLS settings with which :meth:`sidecars` connects."""
         authorization = credentials.authorization()
         if authorization is not None:
             self._session.headers["Authorization"] = authorization
@@ -215,8 +220,9 @@ class SidecarClient:
     def sidecars(self) -> dict[str, SidecarClient]:
         """Return a client for the sidecar of each member, by the member's id.
 
-        A client gets this client's credentials only if its connection uses HTTPS.
+        A client gets credentials only if its connection uses HTTPS, and verifies the certificate.
         """
+        given, tls = self.for_others
         try:
             groups = _TARGETS.decode(self.document("/sd"))
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
@@ -224,9 +230,9 @@ class SidecarClient:
         clients = {}
         for group in groups:
             peer, scheme = group.labels.get("__meta_raft_peer", ""), group.labels.get("__scheme__", "http")
-            credentials = self._credentials if scheme == "https" else _NO_CREDENTIALS
+            credentials = given if scheme == "https" and tls.verify else _NO_CREDENTIALS
             if group.targets:
-                clients[peer] = SidecarClient(f"{scheme}://{group.targets[0]}", credentials, self._tls)
+                clients[peer] = SidecarClient(f"{scheme}://{group.targets[0]}", credentials, tls)
         return clients
 
     def start_test_alert(self) -> None:
@@ -296,8 +302,10 @@ class SidecarClient:
         # Catch OSError: the exceptions of the library ``requests`` are its subclasses, and the library can
         # also raise a plain OSError.
         except OSError as error:
-            failure = ClientError(f"can't query {self.label}: {cause_of(error)}")
-            if isinstance(error, _NO_ANSWER) and not isinstance(error, requests.exceptions.SSLError):
+            of_tls = tls_fault(self.url, _original(error))
+            failure = ClientError(f"can't query {self.label}: {of_tls or cause_of(error)}")
+            is_tls = bool(of_tls) or isinstance(error, requests.exceptions.SSLError)
+            if isinstance(error, _NO_ANSWER) and not is_tls:
                 failure.add_note(_NO_ANSWER_HINT)
             raise failure from error
 
@@ -324,7 +332,13 @@ class SidecarClient:
         return f"expected the answer of {self.label}, got something else ({detail}). Check --url"
 
     def _hint(self, method: str, status: int) -> str:
-        hint = _HINT if status == 401 else ""
+        hint = ""
+        if status == HTTPStatus.UNAUTHORIZED:
+            # A password never allows a change, so it is not called wrong then.
+            is_wrong_password = self._credentials.user is not None and method == "GET"
+            hint = (
+                _WRONG_TOKEN if self._credentials.token else _WRONG_PASSWORD if is_wrong_password else _HINT
+            )
         refused = method != "GET" and status in {401, 403} and self.url == unix_socket.LOCAL_URL
         return hint + _SOCKET_HINT if refused and isinstance(unix_socket.fault(), PermissionError) else hint
 
@@ -347,13 +361,17 @@ def _read(response: requests.Response, limit: int, sender: str) -> bytes:
     return bytes(body)
 
 
+def _original(error: BaseException) -> BaseException:
+    while (inner := error.__cause__ or error.__context__) is not None:
+        error = inner
+    return error
+
+
 def cause_of(error: OSError) -> str:
     """Return the original error in one line, without the text that requests and urllib3 add."""
     if isinstance(error, requests.Timeout):
         return f"no answer within {_TIMEOUT:g} s"
-    cause: BaseException = error
-    while (inner := cause.__cause__ or cause.__context__) is not None:
-        cause = inner
+    cause = _original(error)
     if isinstance(cause, ssl.SSLCertVerificationError):
         return one_line(f"its certificate is not trusted: {cause.verify_message}")
     if isinstance(cause, ssl.SSLError):

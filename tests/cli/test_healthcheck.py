@@ -1,5 +1,6 @@
 """The command ``healthcheck``."""
 
+import importlib
 import ssl
 from contextlib import suppress
 from http.client import responses
@@ -117,7 +118,7 @@ def test_a_server_that_requires_a_client_certificate_is_healthy(version):
 
 @pytest.mark.parametrize(
     ("scheme", "hint"),
-    [("https", "not a TLS response; try http"), ("http", "not an HTTP response; try https")],
+    [("https", "not a TLS response; try http"), ("http", "it requires TLS; try https")],
 )
 def test_the_wrong_protocol_is_explained(scheme, hint):
     with FakeSidecar(tls=server_context() if scheme == "http" else None) as sidecar:
@@ -147,3 +148,10 @@ def test_an_invalid_url_is_rejected_and_not_printed(url):
     assert (result.exit_code, result.stdout) == (2, "")
     expected = "expected a URL such as http://127.0.0.1:19641, without a password"
     assert result.stderr.splitlines()[-1] == f"Error: Invalid value for '--url': {expected}"
+
+
+def test_the_default_url_also_works_with_tls(monkeypatch):
+    with FakeSidecar(tls=server_context(OTHER_NAME)) as sidecar:
+        url = f"http://127.0.0.1:{sidecar.port}"
+        monkeypatch.setattr(importlib.import_module("raft_exporter.cli.healthcheck"), "LOCAL_URL", url)
+        assert printed("healthcheck", "--url", url).endswith(": ok\n")

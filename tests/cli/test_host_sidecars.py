@@ -7,17 +7,22 @@ from contextlib import ExitStack
 from itertools import permutations
 from types import SimpleNamespace
 
+import bcrypt
 import pytest
 from msgspec.structs import replace
 
 from raft_exporter import config
 from raft_exporter.cli.flags import with_flags, with_unit_files
 from raft_exporter.cluster.states import State
+from raft_exporter.config.web_file import WebSettings
 from raft_exporter.runtime import units, unix_socket
+from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.units import Unit
+from raft_exporter.views.discovery import TargetGroup
 from tests.cli.commands import failure, printed, run
 from tests.cli.conftest import Clock
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member, offline_check
+from tests.web.tls import CA, server_context
 
 CONSUL, NOMAD = "raft-exporter@consul", "raft-exporter@nomad"
 START = ("maintenance", "start", "--whole-host", "--author", "ann", "--wait", "1m")
@@ -428,6 +433,42 @@ def test_a_url_selects_one_sidecar(start):
 @pytest.mark.parametrize("address", ["http://[", "http://127.0.0.1:port"])
 def test_an_invalid_url_is_one_line(both, address):
     assert "can't query" in failure("status", "--url", address)
+
+
+@pytest.fixture
+def encrypted(start, tmp_path, monkeypatch):
+    """Return the sidecar of n2, with TLS and a password. This host's configuration has its CA and token."""
+    own = start("raft-exporter", 19641)
+    monkeypatch.delenv("RAFT_EXPORTER_TOKEN")
+    monkeypatch.setattr(unix_socket, "SOCKET", str(units.PLAIN.socket))
+    CA.cert_pem.write_to_path(tmp_path / "ca")
+    (tmp_path / "token").write_text(TOKEN)
+    units.PLAIN.config.write_text(
+        f"{{web: {{token_file: {tmp_path}/token}}, reports: {{tls: {{ca_file: {tmp_path}/ca}}}}}}"
+    )
+    with Sidecar(tls=server_context()) as other:
+        other.access.take(Secret(TOKEN), WebSettings(users={"ann": bcrypt.hashpw(b"x", bcrypt.gensalt(4))}))
+        labels = {"__scheme__": "https", "__meta_raft_peer": "n2"}
+        own.groups = [TargetGroup((f"127.0.0.1:{other.port}",), labels)]
+        yield other
+
+
+def test_root_reaches_the_other_sidecars_with_the_files_of_its_own(encrypted, tmp_path):
+    assert "n2: " in run("bundle", "--to", tmp_path / "bundle").stdout
+    assert printed("override", "list", "--url", encrypted.url) == "no active overrides\n"
+    assert not encrypted.refused
+
+
+def test_the_token_of_this_host_goes_only_to_members(encrypted, tmp_path):
+    with Sidecar(tls=server_context()) as stranger:
+        clear = ("override", "clear", "n2", "--url", stranger.url, "--ca-file", tmp_path / "ca")
+        assert "denies access" in failure(*clear)
+    assert stranger.refused == {"no_credentials": 1}
+
+
+def test_a_wrong_password_is_named_and_not_replaced_by_the_token(encrypted):
+    error = failure("status", "--url", encrypted.url, RAFT_EXPORTER_USER="ann", RAFT_EXPORTER_PASSWORD="y")
+    assert "it rejects RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD" in error
 
 
 def test_one_instance_answers_like_the_plain_unit(start):

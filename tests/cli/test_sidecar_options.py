@@ -3,6 +3,7 @@
 import base64
 import os
 import re
+import ssl
 
 import pytest
 import requests
@@ -100,18 +101,67 @@ def test_https_with_a_ca_and_a_client_certificate(tmp_path, monkeypatch):
         assert "its certificate is not trusted" in failure(
             *doctor, "--ca-file", "other", "--cert-file", "both"
         )
-        assert "TLS: " in failure(*doctor, "--ca-file", "ca", "--cert-file", "key")
+        assert "and its key as PEM: key" in failure(*doctor, "--ca-file", "ca", "--cert-file", "key")
         assert "--key-file requires --cert-file" in run(*doctor, "--key-file", "key").output
         assert run(*doctor, "--ca-file", "none").exit_code == 2
 
 
-@pytest.mark.parametrize("command", [("status", "--url"), ("test-alert", "--prometheus")])
-def test_commands_trust_the_cas_of_the_system(command, requests_mock, tmp_path, monkeypatch):
+def test_commands_trust_the_cas_of_the_system(tmp_path):
+    CA.cert_pem.write_to_path(tmp_path / "ca")
+    with FakeSidecar(tls=server_context()) as sidecar:
+        assert "from an unknown CA. Name that CA with --ca-file" in failure("doctor", "--url", sidecar.url)
+        assert printed("doctor", "--url", sidecar.url, SSL_CERT_FILE=str(tmp_path / "ca"))
+
+
+def test_an_intermediate_ca_is_enough(tmp_path):
+    intermediate, context = CA.create_child_ca(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    intermediate.issue_cert("127.0.0.1").configure_cert(context)
+    intermediate.cert_pem.write_to_path(tmp_path / "ca")
+    with FakeSidecar(tls=context) as sidecar:
+        assert printed("doctor", "--url", sidecar.url, "--ca-file", str(tmp_path / "ca"))
+
+
+@pytest.mark.parametrize(
+    ("name", "scheme", "message"),
+    [
+        ("127.0.0.1", "http", "it requires TLS. Use https://127.0.0.1:"),
+        (None, "https", "it answers without TLS. Use http://"),
+        ("n1.example", "https", "it has the wrong name. It is valid for n1.example"),
+    ],
+)
+def test_a_command_says_what_is_wrong_with_tls(name, scheme, message, tmp_path):
+    CA.cert_pem.write_to_path(tmp_path / "ca")
+    with FakeSidecar(tls=name and server_context(name)) as sidecar:
+        url = f"{scheme}://127.0.0.1:{sidecar.port}"
+        error = failure("status", "--url", url, "--ca-file", str(tmp_path / "ca"))
+    assert message in error
+    assert "Is the sidecar running" not in error
+
+
+@pytest.mark.parametrize(
+    ("url", "variables", "secret"),
+    [
+        ("http://n2.example:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, "RAFT_EXPORTER_TOKEN"),
+        ("http://n2.example", {"RAFT_EXPORTER_USER": "ann", "RAFT_EXPORTER_PASSWORD": "hush"}, "PASSWORD"),
+        ("http://n2.example:19641", {"RAFT_EXPORTER_TOKEN": ""}, None),
+        ("https://n2.example:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, None),
+        ("http://127.0.0.1:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, None),
+    ],
+)
+def test_a_secret_that_travels_unencrypted_gets_a_warning(url, variables, secret, requests_mock):
+    requests_mock.get(f"{url}/api/v1/overrides", json={"overrides": [], "elsewhere": []})
+    result = run("override", "list", "--url", url, **variables)
+    assert (result.exit_code, result.stdout) == (0, "no active overrides\n")
+    assert f"{secret} travels unencrypted to {url}" in result.stderr if secret else not result.stderr
+    assert "hush" not in result.stderr
+
+
+def test_the_test_alert_trusts_the_cas_of_the_system(requests_mock, tmp_path, monkeypatch):
     CA.cert_pem.write_to_path(tmp_path / "ca")
     for name in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):
         monkeypatch.delenv(name, raising=False)
     requests_mock.get(re.compile("https://server/"), status_code=500)
-    failure(*command, "https://server", SSL_CERT_FILE=str(tmp_path / "ca"))
+    failure("test-alert", "--prometheus", "https://server", SSL_CERT_FILE=str(tmp_path / "ca"))
     assert requests_mock.last_request.verify == str(tmp_path / "ca")
 
 

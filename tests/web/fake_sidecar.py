@@ -284,6 +284,9 @@ class FakeSidecar:
         """Also end the connections that are not yet with aiohttp: they would outlive the event loop."""
         for _ in range(10):  # asyncio leaks a connection that it accepts while its server closes
             await asyncio.sleep(0)
+        for connection in self._runner.server.connections if self._tls else ():
+            if connection.transport:  # an orderly end would wait for a client that may still be open
+                connection.transport.abort()
         await self._runner.cleanup()
         handshakes = asyncio.all_tasks() - {asyncio.current_task()}
         for task in handshakes:
