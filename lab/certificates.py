@@ -17,6 +17,16 @@ class TlsFiles(Struct, frozen=True):
     key_file: str
 
 
+def write_tls_dir(folder: Path, authority: trustme.CA, *names: str, **options: object) -> Path:
+    """Write the three files for ``setup --tls-dir``. ``options`` go to trustme, such as ``not_after``."""
+    issued = authority.issue_cert(*names, **options)
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "tls.crt").write_bytes(b"".join(each.bytes() for each in issued.cert_chain_pems))
+    issued.private_key_pem.write_to_path(folder / "tls.key")
+    authority.cert_pem.write_to_path(folder / "ca.crt")
+    return folder
+
+
 class Certificates:
     """Writes the trusted authorities, a client certificate, and the certificates of servers to ``home``."""
 

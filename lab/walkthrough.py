@@ -3,8 +3,10 @@
 import re
 import socket
 from contextlib import ExitStack, contextmanager
+from itertools import takewhile
 from pathlib import Path
 
+from lab.certificates import write_tls_dir
 from lab.machines import UnitCluster, on_workstation
 from lab.network import inside
 from lab.programs import find
@@ -27,7 +29,12 @@ RULES = _commands("raft-exporter rules")
 RELOAD = _commands("systemctl reload")
 TEST_ALERT = _commands("raft-exporter test-alert")
 (PROMETHEUS,) = re.findall(r"(?ms)^```yaml\n(.*?)^```$", PAGE)
+PKI_ROLE = _commands("pki/roles/")
+ISSUE = _commands("pki/sign/")
+FILES_FOR_PROMETHEUS = _commands("web.password")
 JOIN_FILE = "root/raft-exporter.join"
+TLS_DIR = "/etc/raft-exporter/tls"
+WITH_TLS = f" --tls-dir {TLS_DIR}"
 
 
 @contextmanager
@@ -42,20 +49,62 @@ def clusters_on(machines, home, *systems, **options):
         yield clusters
 
 
-def set_up(first, *others, write_probe=True):
-    """Follow steps 1 to 3. Return the output on the first host."""
+def set_up(first, *others, write_probe=True, tls=False):
+    """Follow steps 1 to 3. Return the output on the first host. With ``tls``, each host needs its files."""
+    more = WITH_TLS if tls else ""
     for machine in (first, *others):
         machine.run(INSTALL)
-    output = first.run(SETUP if write_probe else SETUP.replace(" --write-probe", ""), "y\n")
+    command = SETUP if write_probe else SETUP.replace(" --write-probe", "")
+    output = first.run(command.strip() + more, "y\n")
     addresses = " ".join(f"10.0.0.{each.name[1:]}" for each in others)
     commands = JOIN.replace("10.0.0.2 10.0.0.3", "OTHERS").replace("10.0.0.1", first.name)
-    on_workstation(commands.replace("OTHERS", addresses), [first, *others])
+    on_workstation(
+        commands.replace("OTHERS", addresses).replace("--join -", f"--join -{more}"), [first, *others]
+    )
     return output
+
+
+def start_pki(machine, vault):
+    """Give a Vault cluster an intermediate CA at ``pki/``, as a company has it, and the guide's role."""
+    machine.run(f"""ln -sf {vault.servers[0].binary()} /usr/bin/vault
+        vault secrets enable -path=root -max-lease-ttl=87600h pki
+        vault secrets enable -max-lease-ttl=43800h pki
+        vault write root/root/generate/internal common_name="Example Root" key_type=ec ttl=87600h
+        vault write -field=csr pki/intermediate/generate/internal common_name="Example CA" key_type=ec |
+            vault write -field=certificate root/root/sign-intermediate csr=- ttl=43800h |
+            vault write pki/intermediate/set-signed certificate=-
+        {PKI_ROLE}""")
+
+
+def issue_from_vault(machine, vault, ttl=""):
+    """Install the package, and issue the host's certificate with the guide's commands."""
+    server = vault.leader()
+    commands = ISSUE.replace("10.0.0.1", machine.address).replace(
+        "csr=-", f"csr=- ttl={ttl}" if ttl else "csr=-"
+    )
+    machine.run(
+        f"{INSTALL}ln -sf {server.binary()} /usr/bin/vault\n{commands}",
+        OPENSSL_CONF="/dev/null",
+        **vault.variables(server),
+    )
+
+
+def issue_from(authority, machine, *names, **options):
+    """Give a host with the package a certificate from a CA of trustme, by default for its address."""
+    write_tls_dir(machine.root / TLS_DIR[1:], authority, *(names or [machine.address]), **options)
+    machine.run(f"chgrp -R raft-exporter {TLS_DIR}; chmod 750 {TLS_DIR}; chmod 640 {TLS_DIR}/*")
+
+
+def give_files_to_prometheus(server, prometheus):
+    """Copy the CA and the password, as step 4 does."""
+    commands = FILES_FOR_PROMETHEUS.replace("10.0.0.9", prometheus.name).replace("10.0.0.1", server.name)
+    on_workstation(commands, [server, prometheus])
 
 
 def scrape_job(output):
     """Return the scrape job in the output of ``setup``."""
-    return output.partition("in prometheus.yml:\n")[2]
+    lines = output.partition("in prometheus.yml:\n")[2].splitlines(keepends=True)
+    return "".join(takewhile(lambda line: line.startswith(" "), lines))
 
 
 def write_job(machine, job):
@@ -65,8 +114,11 @@ def write_job(machine, job):
 
 
 @contextmanager
-def monitoring(machine, job):
-    """Start Debian's units for Prometheus and Alertmanager, follow step 4, and yield the receiver."""
+def monitoring(machine, job, files_from=None):
+    """Start Debian's units for Prometheus and Alertmanager, follow step 4, and yield the receiver.
+
+    For a job with TLS, ``files_from`` is a server.
+    """
     for program in ("prometheus", "prometheus-alertmanager"):
         find(program)
     machine.run("""echo 'u prometheus - - /var/lib/prometheus' | systemd-sysusers -
@@ -79,6 +131,8 @@ def monitoring(machine, job):
         ready = f"curl --fail --silent http://127.0.0.1:{port}/-/ready"
         require(f"port {port} is ready", lambda ready=ready: machine.sh(ready).returncode == 0, 0.3)
     write_job(machine, job)
+    if files_from:
+        give_files_to_prometheus(files_from, machine)
     with inside(machine.namespace):
         receiver = Receiver(lambda: socket.create_server(("127.0.0.1", 9099)))
     with receiver:

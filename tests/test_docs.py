@@ -6,11 +6,8 @@ import json
 import re
 import shlex
 import subprocess
-import sys
 import tomllib
 from collections.abc import Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
 from pathlib import Path
 
 import click
@@ -22,11 +19,8 @@ from lab.guide import GUIDE
 from lab.programs import find
 from raft_exporter import config
 from raft_exporter.cli import main
-from raft_exporter.demo.cluster import Process, until
-from raft_exporter.demo.ports import free_ports
 from raft_exporter.views.metrics import METRICS
 from raft_exporter.web import server, stream
-from tests.integration.scrape import PATIENCE
 from tests.markdown import BLOCK, ROOT, anchors
 
 DOCS = sorted((ROOT / "docs").rglob("*.md"))
@@ -196,84 +190,3 @@ def test_the_documented_limits_match_the_code() -> None:
         f"| {stream.MAX_STREAMS} |",
     ):
         assert limit in table
-
-
-class Hosts:
-    """The three hosts of docs/security.md, as loopback addresses with a directory each."""
-
-    def __init__(self, home: Path) -> None:
-        self._home = home
-        web, raft = free_ports(2)
-        self._real = {":19641": f":{web}", ":7000": f":{raft}", "10.0.0.": "127.64.0."}
-        page = (ROOT / "docs" / "security.md").read_text()
-        self._sh = blocks(page, "sh")
-        self._yaml = {text.splitlines()[0]: text for text in blocks(page, "yaml")}
-
-    def real(self, text: str) -> str:
-        """Replace the addresses and programs of the page with those of this test."""
-        for found, real in self._real.items():
-            text = text.replace(found, real)
-        text = text.replace("/usr/bin/python3", sys.executable)
-        return text.replace("\nraft-exporter ", f"\n{sys.executable} -m raft_exporter ")
-
-    def sh(self, number: int) -> subprocess.CompletedProcess[str]:
-        """Run one of the shell blocks of the page."""
-        script = f"set -euo pipefail\n{self.real(self._sh[number])}"
-        return subprocess.run(
-            ["bash", "-c", script], cwd=self._home, capture_output=True, text=True, check=False, timeout=60
-        )
-
-    def install(self, host: str, password_hash: str) -> Path:
-        """Write the files of a host. The page shows the files of n1, so replace its name and address."""
-        directory = self._home / host
-        directory.mkdir()
-        for name in ("ca.pem", f"{host}.pem", f"{host}.key", "sidecars.secret", "token"):
-            (directory / name).write_bytes((self._home / name).read_bytes())
-        number = host.removeprefix("n")
-        swapped = {"n1": host, host: "n1", "10.0.0.1": f"10.0.0.{number}", f"10.0.0.{number}": "10.0.0.1"}
-        for heading, text in self._yaml.items():
-            if heading.startswith("# "):
-                own = re.sub(r"\bn\d\b|10\.0\.0\.\d", lambda found: swapped.get(found[0], found[0]), text)
-                own = re.sub(r"\$2b\$10\$PUT\S+", lambda _: password_hash, own)
-                own = self.real(own).replace("/etc/raft-exporter", str(directory))
-                (directory / heading.removeprefix("# ")).write_text(own)
-        return directory
-
-
-@pytest.mark.lab
-def test_the_tls_example_for_three_hosts_works(tmp_path: Path) -> None:
-    for tool in ("openssl", "curl", "bash"):
-        find(tool)
-    hosts = Hosts(tmp_path)
-    for number in (0, 1):
-        result = hosts.sh(number)
-        assert result.returncode == 0, result.stderr
-    password_hash = result.stdout.strip()
-    assert password_hash.startswith("$2b$10$")
-    running: list[Process] = []
-    with ThreadPoolExecutor() as executor, ExitStack() as stack:
-        stack.callback(lambda: list(executor.map(Process.stop, running)))
-        for host in ("n1", "n2", "n3"):
-            directory = hosts.install(host, password_hash)
-            settings = directory / "raft-exporter.yml"
-            assert yaml.safe_load(settings.read_text())["node"]["id"] == host
-            command = [sys.executable, "-m", "raft_exporter", "run", "--config", str(settings)]
-            command += ["--observer", f"unix:{directory}/observer.sock"]
-            process = Process(f"sidecar of {host}", command, directory / "log")
-            process.start()
-            running.append(process)
-
-        def last_contacts() -> dict[str, float]:
-            found = re.findall(r'peer="(n\d)".* ([0-9.e+-]+|NaN)$', hosts.sh(2).stdout, re.MULTILINE)
-            return {peer: float(seconds) for peer, seconds in found if float(seconds) < 2}
-
-        until("n1 accepts the reports of n2 and n3", lambda: {"n2", "n3"} <= last_contacts().keys(), PATIENCE)
-        status = hosts.sh(3)
-        assert "\nn1: " in status.stdout, status.stderr
-        log = (tmp_path / "n1" / "log").read_text()
-        for secret in ("sidecars.secret", "token", "prometheus.password"):
-            assert (tmp_path / secret).read_text().strip() not in log
-        for file in ("prometheus.password", "token"):
-            (tmp_path / file).write_text("another")
-        assert hosts.sh(2).returncode != 0
-        assert "denies access" in hosts.sh(3).stderr

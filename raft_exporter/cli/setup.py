@@ -11,11 +11,12 @@ from pathlib import Path
 import click
 
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions
+from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions, write_password
 from raft_exporter.cli.host_setup.contents import KINDS
-from raft_exporter.cli.host_setup.files import read_secret
+from raft_exporter.cli.host_setup.files import PASSWORD, read_secret
 from raft_exporter.cli.host_setup.join_file import DEFAULT_JOIN_FILE, read_join_file
 from raft_exporter.cli.host_setup.next_steps import (
+    conversion,
     old_token,
     other_hosts,
     run_doctor,
@@ -56,12 +57,20 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     "and one key to the configuration. An existing sidecar gets them too. The join file passes it on.",
 )
 @click.option(
+    "--tls-dir",
+    type=click.Path(path_type=Path),
+    metavar="DIR",
+    help="Turn on TLS and a password, also for an existing sidecar. The folder has this host's tls.crt, "
+    "tls.key and ca.crt. The sidecar reads them there, and loads renewed files by itself.",
+)
+@click.option(
     "--join", type=_FILE, help="On the other hosts: the join file of the first one. - is standard input."
 )
 @click.option(
     "--export",
     type=_FILE,
-    help=f"Write the join file there. Default: {DEFAULT_JOIN_FILE}, in the first run and after --replace.",
+    help=f"Write the join file there. Default: {DEFAULT_JOIN_FILE}, in the first run, and after "
+    "--replace or a conversion to TLS.",
 )
 @click.option(
     "--system",
@@ -86,6 +95,7 @@ def setup(
     cluster: str | None,
     restart_time: float | None,
     write_probe: bool,
+    tls_dir: Path | None,
     join: Path | None,
     export: Path | None,
     system: str | None,
@@ -98,7 +108,7 @@ def setup(
 
     Run it as root. On the first host, the system's own command must work with an administrator's token. It
     asks before it creates a policy and a token. They are read-only, unless you add --write-probe. A second
-    run keeps existing files, unless you add --replace or --write-probe.
+    run keeps existing files, unless you add --replace, --write-probe or --tls-dir.
     """
     if join and cluster:
         raise click.UsageError("expected --cluster or --join: the join file has the name")
@@ -109,13 +119,14 @@ def setup(
     if os.geteuid() != 0:
         raise SetupError("setup needs root: use sudo -E, which keeps your variables")
     token = read_secret(token_file) if token_file else None
-    options = SetupOptions(
-        cluster, token, read_join_file(join) if join else {}, replace, restart_time, write_probe
-    )
+    joined = read_join_file(join) if join else {}
+    # Keep symbolic links in the folder's path, because some agents renew the files by changing a link.
+    folder = Path(os.path.abspath(tls_dir)) if tls_dir else None
+    options = SetupOptions(cluster, token, joined, replace, restart_time, write_probe, folder)
     servers = local_servers()
     plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
     replaced = {*replace, *(kind for plan in plans for kind in plan.replaced_kinds)}
-    if not (export or join) and (replaced or any(plan.config_text for plan in plans)):
+    if not (export or join) and (replaced or any(plan.config_text or _converts(plan) for plan in plans)):
         export = DEFAULT_JOIN_FILE
     changes = changes_for(plans, export)
     show(*(f"Found {plan.system.title} at {plan.api.url}, for the cluster {plan.cluster}." for plan in plans))
@@ -123,11 +134,15 @@ def setup(
     show(*explanation(plans), "Changes:" if changes else "Nothing to change.")
     for change in changes:
         show(f"- {change.text}", *(f"    {line}" for line in change.details))
+    if first_with_tls := [plan for plan in plans if plan.tls and plan.tls.is_first]:
+        show("", *conversion(first_with_tls), "")
     if dry_run:
         show("This was a dry run. Nothing has changed.")
         return
     if not yes and any(plan.administrator or plan.policy_editor for plan in plans):
         _confirm()
+    if first_with_tls:
+        _await_prometheus(first_with_tls, yes=yes)
     for change in changes:
         change.make()
     _finish(plans, join, export, replaced, system)
@@ -177,13 +192,34 @@ def _warnings(plan: SidecarPlan) -> Iterator[str]:
 
 
 def _confirm() -> None:
-    try:
-        is_confirmed = click.confirm("Make these changes?")
-    except click.Abort:
-        is_confirmed = False
-        show("")
-    if not is_confirmed:
+    if not _agrees("Make these changes?"):
         raise SetupError("nothing has changed. In a script, add --yes")
+
+
+def _agrees(question: str) -> bool:
+    try:
+        return click.confirm(question)
+    except click.Abort:
+        show("")
+        return False
+
+
+def _converts(plan: SidecarPlan) -> bool:
+    return plan.tls is not None and plan.tls.converts
+
+
+def _await_prometheus(plans: Sequence[SidecarPlan], *, yes: bool) -> None:
+    """Write the passwords, and return when the user says that Prometheus has the new job. Else SetupError.
+
+    ``--yes`` does not answer for a password that is new, because Prometheus can't have that one yet.
+    """
+    new = [plan for plan in plans if plan.files.is_generated(PASSWORD)]
+    for plan in new:
+        write_password(plan)
+        show(f"The password is now in {plan.files.paths[PASSWORD]}.")
+    has_job = not new if yes else _agrees("Has Prometheus loaded the new job?")
+    if not has_job:
+        raise SetupError("this host has no TLS yet. Give Prometheus the new job, and run this command again")
 
 
 def _finish(
@@ -209,7 +245,10 @@ def _finish(
     for plan in compress(plans, works):
         show(*old_token(plan))
         delete_old_versions(plan)
-    if join is None and not replaced and (not adds_probe or any(plan.config_text for plan in plans)):
+    if any(map(_converts, plans)):
+        show("When all hosts have TLS, remove the old job from Prometheus, and resume the patch jobs.")
+    is_edited = adds_probe or any(map(_converts, plans))
+    if join is None and not replaced and (not is_edited or any(plan.config_text for plan in plans)):
         show("", *scrape_job(plans))
     elif join and join.is_file():
         show(f"{join} is a secret. Delete it now.")

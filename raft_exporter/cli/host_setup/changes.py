@@ -9,7 +9,7 @@ import re
 import stat
 import subprocess
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -21,6 +21,7 @@ from raft_exporter.cli.host_setup.files import (
     FILE_NAMES,
     KEY,
     NODE_TOKEN,
+    PASSWORD,
     TLS_FILES,
     Content,
     allow_group,
@@ -35,9 +36,10 @@ from raft_exporter.cli.host_setup.files import (
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.sidecar_config import WRITE_PROBE_LINE
-from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan, own_paths
+from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan, own_paths, own_web_file
 from raft_exporter.cli.host_setup.systems import POLICY
 from raft_exporter.cli.host_setup.write_probe import is_probe_refused
+from raft_exporter.cli.host_setup.yaml_edit import with_keys
 from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.units import PLAIN, Unit
 
@@ -78,17 +80,26 @@ def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[Se
     """
     user = _user()
     changes = [change for plan in plans for change in _files(plan, user)]
+    for plan in plans:
+        if plan.tls and plan.tls.web_text:
+            path = own_web_file(plan.unit)
+            text = f"write {path}, for TLS with the files in {plan.tls.folder}, and for the password"
+            changes.append(SetupChange(text, partial(write_file, path, plan.tls.web_text, user.group)))
     if join_file is not None:
         changes += _join_file(plans, join_file)
     for plan in plans:
         if plan.config_text:
             write = partial(write_file, plan.unit.config, plan.config_text, user.group)
             changes.append(SetupChange(f"write {plan.unit.config}", write, plan.config_text.splitlines()[1:]))
-        elif plan.edited_config:
+        if plan.edited_config:
             edit = partial(_edit_config, plan, user.group)
             changes.append(
                 SetupChange(f"in {plan.unit.config}, set below node.api", edit, [WRITE_PROBE_LINE])
             )
+        if plan.tls and plan.tls.keys:
+            lines = [f"{key}: {value}" for key, value in plan.tls.keys.items()]
+            set_keys = partial(_set_keys, plan.unit.config, plan.tls.keys)
+            changes.append(SetupChange(f"in {plan.unit.config}, set", set_keys, lines))
     return changes + [change for plan in plans for change in _service(plan)]
 
 
@@ -108,6 +119,15 @@ def _edit_config(plan: SidecarPlan, group: int) -> None:
     path = plan.unit.config
     write_file(old_version(path), read_text(path), group)
     rewrite_file(path, plan.edited_config)
+
+
+def _set_keys(path: Path, keys: Mapping[str, str]) -> None:
+    rewrite_file(path, with_keys(read_text(path), keys, path))
+
+
+def write_password(plan: SidecarPlan) -> None:
+    """Write the password ahead of all other changes, so that Prometheus can get it first."""
+    _write(plan.files, PASSWORD, _user().group)
 
 
 def _files(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
@@ -237,6 +257,8 @@ def _service(plan: SidecarPlan) -> Iterator[SetupChange]:
         or plan.replaced_kinds
         or plan.administrator
         or plan.turns_on_write_probe
+        # A reload would leave the plain connections open.
+        or (plan.tls and (plan.tls.converts or plan.tls.keys))
     ):
         yield SetupChange(f"restart the unit {unit.name}", partial(_require, "restart", unit))
 

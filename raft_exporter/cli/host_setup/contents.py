@@ -14,6 +14,7 @@ from raft_exporter.cli.host_setup.files import (
     KEY,
     NODE_TOKEN,
     OWN_SECRETS,
+    PASSWORD,
     TLS_FILES,
     Content,
     new_version,
@@ -22,7 +23,7 @@ from raft_exporter.cli.host_setup.files import (
 )
 from raft_exporter.runtime.errors import RaftExporterError
 
-KINDS: Final = {"token": (NODE_TOKEN,), "tls": TLS_FILES, "secrets": OWN_SECRETS}
+KINDS: Final = {"token": (NODE_TOKEN,), "tls": TLS_FILES, "secrets": (*OWN_SECRETS, PASSWORD)}
 """The files for each value of ``--replace``."""
 _RANDOM: Final = "setup"
 
@@ -67,8 +68,12 @@ class SidecarFiles:
 
     @property
     def has_new_secrets(self) -> bool:
-        """Whether this run has generated a secret, which no other host can have yet."""
-        return any(each.origin == _RANDOM for each in self.wanted.values())
+        """Whether this run has generated the sidecars' secret or token, which no other host can have yet."""
+        return any(map(self.is_generated, OWN_SECRETS))
+
+    def is_generated(self, name: str) -> bool:
+        """Return whether this run has generated the content of a file."""
+        return name in self.wanted and self.wanted[name].origin == _RANDOM
 
 
 def kind_of(name: str) -> str:
@@ -88,7 +93,7 @@ def choose(paths: Mapping[str, Path], given: Mapping[str, Content], replace: Col
         # Replace both files, because a certificate and its key only work together.
         names |= {CERT, KEY}
     wanted = {
-        **{name: Content(f"{secrets.token_hex(32)}\n", _RANDOM) for name in OWN_SECRETS},
+        **{name: Content(f"{secrets.token_hex(32)}\n", _RANDOM) for name in KINDS["secrets"]},
         **existing,
         **_read({name: new_version(path) for name, path in paths.items()}),
         **{name: each for name, each in given.items() if name in names or name not in existing},

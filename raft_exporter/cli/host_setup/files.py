@@ -21,11 +21,13 @@ from raft_exporter.runtime.secret import Secret, secret_lines
 NODE_TOKEN: Final = "node.token"  # noqa: S105 - the name of the file
 WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
 SECRET: Final = "sidecars.secret"  # noqa: S105 - the name of the file
+PASSWORD: Final = "web.password"  # noqa: S105 - the name of the file
+"""The password for Prometheus and people. Only a sidecar with ``--tls-dir`` has it."""
 CA, CERT, KEY = "ca.pem", "client.pem", "client.key"
 OWN_SECRETS: Final = (SECRET, WEB_TOKEN)
 """The files with random secrets that ``setup`` generates, and that all sidecars of a cluster share."""
 TLS_FILES: Final = (CA, CERT, KEY)
-FILE_NAMES: Final = (*OWN_SECRETS, *TLS_FILES, NODE_TOKEN)
+FILE_NAMES: Final = (*OWN_SECRETS, PASSWORD, *TLS_FILES, NODE_TOKEN)
 
 _MAX_BYTES: Final = 4 << 20
 _BLOCK: Final = re.compile(r"-----BEGIN ([A-Z ]+)-----\n[^-]+\n-----END \1-----")

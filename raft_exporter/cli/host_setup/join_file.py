@@ -29,6 +29,11 @@ class SharedSettings:
     identity: list[str]
     members: list[str]
     files: dict[str, str] = field(repr=False)
+    """The content of each file, by its name.
+
+    The sidecars' password is among them if the cluster uses TLS. Versions before 0.10.0 refuse a file with an
+    unknown name, so they can't add a sidecar without TLS. They would ignore a new field.
+    """
     restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
     """``cluster.restart_time``: the seconds in which a stopped server may return without a notification.
 

@@ -22,7 +22,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError, SetupError, TlsFilesError
 from raft_exporter.sources.certificate_files import names_in
-from raft_exporter.sources.tls import sign_of, tls_context
+from raft_exporter.sources.tls import is_plain_answer, sign_of, tls_context
 from raft_exporter.web.client import cause_of
 
 _LOCAL_NAMES: Final = {"localhost", "127.0.0.1", "::1"}
@@ -31,8 +31,6 @@ _OF_A_SERVER: Final = re.compile(r"server\.[^.]+\..+")
 
 On their Raft port, Consul and Nomad treat a client as a server if its certificate has such a name.
 """
-_NO_TLS: Final = {"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "PACKET_LENGTH_TOO_LONG"}
-"""The reasons with which OpenSSL fails if a listener answers in plain HTTP."""
 
 
 class Listener(NamedTuple):
@@ -167,11 +165,10 @@ def _certificate_at(url: str, files: Mapping[str, Content]) -> bytes | None:
         with ServerConnection(url, _context(files, verify=False)).open() as sock:
             return sock.getpeercert(binary_form=True) if isinstance(sock, ssl.SSLSocket) else None
     except OSError as error:
-        reason = str(getattr(error, "reason", ""))
-        if reason in _NO_TLS:
+        if is_plain_answer(error):
             return None
         # Before TLS 1.3, a missing or rejected client certificate makes the handshake itself fail.
-        if "ALERT" in reason:
+        if "ALERT" in str(getattr(error, "reason", "")):
             raise _needs_certificate(url, files.get(CERT)) from error
         raise SetupError(f"can't query {url}: {cause_of(error)}") from error
 

@@ -10,16 +10,19 @@ from pathlib import Path
 from typing import Final
 
 from raft_exporter.cli.doctor import checks_table
+from raft_exporter.cli.host_setup.files import PASSWORD
 from raft_exporter.cli.host_setup.listener import join_address
+from raft_exporter.cli.host_setup.port_tls import USER
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
+from raft_exporter.cli.host_setup.tls_folder import CA_FILE
 from raft_exporter.cli.host_sidecars import sidecar_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.checks.needs import DISK
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_this_host
-from raft_exporter.sources.sidecars.refusals import HINTS
+from raft_exporter.sources.sidecars.refusals import CERTIFICATE_HINTS, HINTS
 from raft_exporter.views.api_responses import Check
 from raft_exporter.views.diagnostics import NO_ANSWER, REFUSES
 from raft_exporter.web.client import SidecarClient
@@ -56,6 +59,7 @@ def run_doctor(plan: SidecarPlan) -> bool:
     # connections or does not answer. Other failures are expected: with TLS, the check of a working port fails
     # until the member's own sidecar confirms which server listens there.
     others = [each for each in failed if _member_of(each) not in absent or each.text in {REFUSES, NO_ANSWER}]
+    others += [each for each in sidecars.values() if each.hint in CERTIFICATE_HINTS.values()]
     warn(*(f"{each.name}: {each.text}: {each.hint}" for each in others))
     warn(
         *(f"{name} can't see {each.text}: {each.hint}" for each in checks if each.text.startswith(DISK.text))
@@ -104,6 +108,8 @@ def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collecti
     ``replace`` has the kinds of files that have changed, which the other hosts must replace too.
     """
     options = "".join(f" --replace {kind}" for kind in sorted(replace))
+    if folder := next((plan.tls.folder for plan in plans if plan.tls), None):
+        options += f" --tls-dir {shlex.quote(str(folder))}"
     yield f"Copy {join_file.absolute()} to {_other_servers(plans)}, and run there:"
     yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}{options}"
     yield "That file is a secret. Afterwards, delete it on all hosts."
@@ -124,11 +130,53 @@ def _other_servers(plans: Sequence[SidecarPlan]) -> str:
 
 
 def scrape_job(plans: Sequence[SidecarPlan]) -> Iterator[str]:
-    """Yield the lines of the job for Prometheus."""
+    """Yield the lines of the jobs for Prometheus. Each cluster with TLS has its own password, and job."""
+    encrypted, plain = [plan for plan in plans if plan.tls], [plan for plan in plans if not plan.tls]
+    for plan in encrypted:
+        yield from _files_for_prometheus(plan)
     yield "Add this to scrape_configs in prometheus.yml:"
-    yield from ("  - job_name: raft", "    scrape_interval: 15s", "    params: {series: [small]}")
-    yield "    static_configs:"
+    if plain:
+        yield from _job("raft", plain)
+    for plan in encrypted:
+        folder = _prometheus_folder(plan)
+        yield from _job(
+            folder.name,
+            [plan],
+            "scheme: https",
+            f"tls_config: {{ca_file: {folder / CA_FILE}}}",
+            f"basic_auth: {{username: {USER}, password_file: {folder / PASSWORD}}}",
+        )
+
+
+def _job(name: str, plans: Sequence[SidecarPlan], *more: str) -> Iterator[str]:
+    yield f"  - job_name: {name}"
+    for line in ("scrape_interval: 15s", "params: {series: [small]}", *more, "static_configs:"):
+        yield f"    {line}"
     for plan in plans:
         targets = ", ".join(f'"{join_address(host, plan.port)}"' for host in plan.hosts)
         yield f"      - targets: [{targets}]"
         yield f"        labels: {{cluster: {yaml_text(plan.cluster)}}}"
+
+
+def _prometheus_folder(plan: SidecarPlan) -> Path:
+    name = re.sub(r"[^A-Za-z0-9_.-]", "-", plan.cluster)
+    return Path("/etc/prometheus", f"raft-tls-{name}")
+
+
+def _files_for_prometheus(plan: SidecarPlan) -> Iterator[str]:
+    if plan.tls:
+        yield (
+            f"Copy {plan.tls.folder / CA_FILE} and {plan.files.paths[PASSWORD]} into "
+            f"{_prometheus_folder(plan)}/ on the Prometheus host. Only Prometheus should read the password."
+        )
+
+
+def conversion(plans: Sequence[SidecarPlan]) -> Iterator[str]:
+    """Yield the order in which a running cluster gets TLS, and the scrape job that must come first."""
+    yield "To turn on TLS without a gap in the monitoring, keep this order:"
+    yield "1. Pause patch jobs and other restarts: safe-to-restart can refuse until all hosts have TLS."
+    yield "2. Add the job below to Prometheus, and reload it. Keep the old job, with the same cluster label."
+    yield "3. Convert this host, and right afterwards the others, with the new join file and --tls-dir."
+    yield "4. Remove the old job, and resume the patch jobs."
+    yield ""
+    yield from scrape_job(plans)

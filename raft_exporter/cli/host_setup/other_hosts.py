@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 
@@ -11,6 +12,7 @@ from raft_exporter.cli.host_sidecars import USUAL_PORTS
 from raft_exporter.runtime.errors import ClientError, SetupError
 from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.web.client import SidecarClient
+from raft_exporter.web.client_tls import tls_greeting
 
 
 def refuse_second_secret(plan: SidecarPlan) -> None:
@@ -28,6 +30,17 @@ def refuse_second_secret(plan: SidecarPlan) -> None:
             f"{plan.system.title} already has a sidecar on {found[0]}, and this host needs its secrets: run "
             "raft-exporter setup --export raft-exporter.join there, and use that file with --join here"
         )
+
+
+def encrypted_sidecars(plan: SidecarPlan, ports: Collection[int]) -> list[str]:
+    """Return HOST:PORT for each of these ``ports`` that answers with TLS on the host of another member.
+
+    Without the password, ``setup`` can't ask such a sidecar which cluster it belongs to.
+    """
+    places = [(host, port) for host in plan.hosts if not is_this_host(host) for port in sorted(ports)]
+    with ThreadPoolExecutor() as pool:
+        answers = pool.map(lambda place: tls_greeting(*place), places)
+        return [join_address(*place) for place, answer in zip(places, answers, strict=True) if answer]
 
 
 def _has_sidecar(plan: SidecarPlan, host: str) -> bool:

@@ -13,7 +13,7 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from raft_exporter import config as configuration
-from raft_exporter.cli.host_setup import shell
+from raft_exporter.cli.host_setup import port_tls, shell
 from raft_exporter.cli.host_setup.access import check_access
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.contents import KINDS, SidecarFiles, choose, kind_of
@@ -22,6 +22,7 @@ from raft_exporter.cli.host_setup.files import (
     CERT,
     KEY,
     NODE_TOKEN,
+    PASSWORD,
     SECRET,
     TLS_FILES,
     WEB_TOKEN,
@@ -34,6 +35,7 @@ from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import RESTART_TIME, configuration_text
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
+from raft_exporter.cli.host_setup.tls_folder import CA_FILE
 from raft_exporter.cli.host_setup.write_probe import check_versions, edited_config
 from raft_exporter.cli.host_sidecars import USUAL_PORTS, port_of
 from raft_exporter.config import Config
@@ -56,16 +58,18 @@ def plan_host(
         if server.system.name not in chosen:
             continue
         unit = unit_for(server, len(servers), configs)
+        folder = port_tls.choose_folder(server.system, unit, configs, options)
         try:
             if unit in configs:
-                plan = _existing(server.system, unit, configs[unit], options)
+                plan = _existing(server.system, unit, configs[unit], options, folder)
             else:
-                plan = _new(server, unit, taken, options)
+                plan = _new(server, unit, taken, options, folder)
         except TlsFilesError as error:
             advice = _how_to_get(error.file, server.system, unit, configs.get(unit), options)
             raise SetupError(f"{error}: {advice}") from error
         if plan.files.has_new_secrets:
             refuse_second_secret(plan)
+        port_tls.add_to(plan, folder, configs, options)
         plan.warnings += _differences(plan.files)
         taken.add(plan.port)
         plans.append(plan)
@@ -118,13 +122,17 @@ def _watches(unit: Unit, config: Config, server: LocalServer) -> bool:
     return (url.port or (443 if url.scheme == "https" else 80)) in {port for _, port in server.listeners}
 
 
-def _existing(system: ServerSystem, unit: Unit, config: Config, options: SetupOptions) -> SidecarPlan:
+def _existing(
+    system: ServerSystem, unit: Unit, config: Config, options: SetupOptions, tls_dir: Path | None
+) -> SidecarPlan:
     """Return the plan for a sidecar that already has a configuration file.
 
-    The plan can replace the sidecar's secrets and TLS files. The only change that it can make to the
-    configuration file is to turn on the write probe.
+    The plan can replace the sidecar's secrets and TLS files. The only changes that it can make to the
+    configuration file are to turn on the write probe and TLS.
     """
     api, paths = config.node.api, _configured_paths(unit, config)
+    if tls_dir:
+        paths[PASSWORD] = own_paths(unit)[PASSWORD]
     if api.url is None:
         raise SetupError(f"{unit.config} has no node.api.url, and setup does not change it: add that key")
     # A file is "foreign" if the configuration has a path for it that ``setup`` would not choose. Another
@@ -242,8 +250,12 @@ def _differences(files: SidecarFiles) -> Iterator[str]:
         )
 
 
-def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: SetupOptions) -> SidecarPlan:
+def _new(
+    server: LocalServer, unit: Unit, taken: Collection[int], options: SetupOptions, tls_dir: Path | None
+) -> SidecarPlan:
     system, joined, paths = server.system, options.joined.get(server.system.name), own_paths(unit)
+    if not tls_dir:
+        del paths[PASSWORD]
     if joined:
         cluster = joined.cluster
     elif options.cluster:
@@ -273,6 +285,8 @@ def _new(server: LocalServer, unit: Unit, taken: Collection[int], options: Setup
         expected_voters=joined.expected_voters if joined else None,
         write_probe=plan.write_probe,
         token_may_write=plan.token_may_write,
+        web_file=port_tls.web_file_key(unit) if tls_dir else None,
+        sidecars_ca=str(tls_dir / CA_FILE) if tls_dir else None,
     )
     plan.settings = configuration.parse(plan.config_text, f"the new {unit.config.name}").cluster
     return plan

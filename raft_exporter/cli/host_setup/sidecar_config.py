@@ -44,17 +44,20 @@ def configuration_text(
     expected_voters: int | None = None,
     write_probe: bool = False,
     token_may_write: bool = False,
+    web_file: str | None = None,
+    sidecars_ca: str | None = None,
 ) -> str:
     """Return the text of a new configuration file.
 
     ``files`` are the names of the token and TLS files. They are in ``folder``, which is relative to the
-    configuration file.
+    configuration file. With a ``web_file`` and the ``sidecars_ca``, the sidecars use TLS.
     """
 
     def file(name: str) -> str | None:
         return str(PurePath(folder, name)) if name in (*files, SECRET, WEB_TOKEN) else None
 
     wait = format_duration(restart_time)
+    others = f"{'https' if web_file else 'http'}://{{host}}:{port}"
     tls = [
         *_key("      server_name", server_name, "a name in the server's certificate"),
         *_key("      ca_file", file(CA)),
@@ -62,7 +65,7 @@ def configuration_text(
         *_key("      key_file", file(KEY)),
     ]
     lines = [
-        "# Written by raft-exporter setup. A later run changes this file only to turn on the write probe.",
+        "# Written by raft-exporter setup. A later run only turns on the write probe or TLS here.",
         "# Relative paths start at the folder of this file.",
         "cluster:",
         *_key("  name", cluster),
@@ -78,9 +81,11 @@ def configuration_text(
         "web:",
         f'  listen: [":{port}"] # for Prometheus and the other sidecars',
         *_key("  token_file", file(WEB_TOKEN), "with it, each host can end a maintenance"),
+        *_key("  config_file", web_file, "TLS and the password"),
         "reports:",
-        *_key("  url", f"http://{{host}}:{port}" if port != USUAL_PORTS[0] else None, "the other sidecars"),
+        *_key("  url", others if web_file or port != USUAL_PORTS[0] else None, "the other sidecars"),
         *_key("  token_file", file(SECRET), "the same on all hosts"),
+        *(["  tls:", *_key("    ca_file", sidecars_ca)] if sidecars_ca else []),
         "store:",
         *_key("  path", str(database)),
     ]

@@ -33,6 +33,7 @@ class SetupOptions(NamedTuple):
     replace: Collection[str] = ()
     restart_time: float | None = None
     write_probe: bool = False
+    tls_dir: Path | None = None
 
     def wants_write_probe(self, system: str) -> bool:
         """Return whether the option or the join file turns the write probe on."""
@@ -43,6 +44,21 @@ class SetupOptions(NamedTuple):
         """Return ``cluster.restart_time`` from the option, or else the join file. None if neither has it."""
         joined = self.joined.get(system)
         return joined.restart_time if joined and self.restart_time is None else self.restart_time
+
+
+class PortTls(NamedTuple):
+    """What ``setup`` has decided about TLS on the port of one sidecar."""
+
+    folder: Path
+    """The folder with the host's certificate, its key, and the CA."""
+    web_text: str = ""
+    """The new text of the web configuration file. Empty if that file stays as it is."""
+    keys: Mapping[str, str] = {}
+    """The keys to set in the existing configuration, with their values."""
+    converts: bool = False
+    """Whether an existing sidecar gets TLS in this run."""
+    is_first: bool = False
+    """Whether that sidecar may be the first one of its cluster with TLS."""
 
 
 @dataclass
@@ -78,6 +94,8 @@ class SidecarPlan:
     """The administrator's connection if the existing policy needs the write probe's rule. Otherwise, None."""
     edited_config: str = ""
     """The existing configuration with the key for the write probe. Empty if that file stays as it is."""
+    tls: PortTls | None = None
+    """The TLS of the sidecar's own port. None if it has none, or if it is configured by hand."""
 
     @property
     def turns_on_write_probe(self) -> bool:
@@ -132,6 +150,11 @@ class SidecarPlan:
 def own_paths(unit: Unit) -> dict[str, Path]:
     """Return where ``setup`` puts each file. ``setup`` changes no file at another path."""
     return {name: unit.config.parent / unit.instance / name for name in FILE_NAMES}
+
+
+def own_web_file(unit: Unit) -> Path:
+    """Return where ``setup`` puts the web configuration file, which turns on TLS and the password."""
+    return unit.config.parent / unit.instance / "web-tls.yml"
 
 
 def how_to_name_token(plan: SidecarPlan) -> str:

@@ -42,3 +42,9 @@ argument_specs:
           - C(false) does not turn it off. If the first host has the probe, the other hosts get it too.
         type: bool
         default: false
+      raft_exporter_tls_dir:
+        description:
+          - Turn on TLS and a password, even on hosts that have a sidecar. This folder on each host has its tls.crt, tls.key and ca.crt.
+          - An empty value does not turn TLS off.
+        type: str
+        default: ""

@@ -36,6 +36,7 @@
           trap 'rm -r "$folder"' EXIT
           trap 'exit 1' HUP INT TERM
           raft-exporter setup --yes --cluster {{ raft_exporter_cluster | quote }} --export "$folder/join" {{ __raft_exporter_probe_option }} \
+            {{ __raft_exporter_tls_option }} \
             {{ __raft_exporter_system_option }} {{ __raft_exporter_replace_options | reject('search', 'secrets') | join(' ') }} >&2 </dev/null
           cat "$folder/join"
       register: __raft_exporter_first_setup
@@ -49,13 +50,13 @@
       ansible.builtin.assert:
         that: __raft_exporter_first_setup.rc | default(1) == 0
         fail_msg: "{{ __raft_exporter_output | regex_replace('(?s)Copy /run/setup.*? on all hosts.', '') }}"
-        success_msg: "{{ __raft_exporter_output | regex_findall('(?ms)^Add this to .*|^raft-exporter: warning.*?$') or 'The sidecar runs.' }}"
+        success_msg: "{{ __raft_exporter_output | regex_findall('(?ms)^Copy \\S+/ca.crt .*?$|^Add this to .*?(?=^\\S|\\Z)|^(?:raft-exporter: warning|When all hosts have TLS).*?$') or 'The sidecar runs.' }}"
 
 # Before ansible-core 2.19, a text that looks like JSON becomes a dictionary, unless the last filter is "string".
 - name: Join
   become: true
   ansible.builtin.command:
-    cmd: raft-exporter setup --join - {{ __raft_exporter_system_option }} {{ __raft_exporter_replace_options | join(' ') }}
+    cmd: raft-exporter setup --join - {{ __raft_exporter_system_option }} {{ __raft_exporter_tls_option }} {{ __raft_exporter_replace_options | join(' ') }}
     stdin: "{{ __raft_exporter_first_setup.stdout | string }}"
   register: __raft_exporter_join
   when: __raft_exporter_host != 'down'

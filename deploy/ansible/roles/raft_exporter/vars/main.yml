@@ -1,6 +1,7 @@
 ---
 __raft_exporter_system_option: "{{ '--system ' ~ raft_exporter_system if raft_exporter_system else '' }}"
 __raft_exporter_probe_option: "{{ '--write-probe' if raft_exporter_write_probe | bool else '' }}"
+__raft_exporter_tls_option: "{{ '--tls-dir ' ~ (raft_exporter_tls_dir | quote) if raft_exporter_tls_dir else '' }}"
 __raft_exporter_replace_options: >-
   {{ (raft_exporter_replace.split(',') if raft_exporter_replace is string else raft_exporter_replace)
      | map('quote') | map('regex_replace', '^', '--replace ') | list }}
