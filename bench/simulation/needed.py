@@ -13,10 +13,9 @@ from bench.shared.simulator.raft import STEP
 from bench.shared.simulator.script import Script
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
-from bench.simulation.random_faults import CALM
 from lab.delivery.rules import RaisedAlert
 from lab.delivery.setups import FASTEST, Setup
-from lab.judges.bad_time import NEEDS_A_TICKET, filled_at
+from lab.judges.bad_time import CALM, NEEDS_A_TICKET, filled_at
 from lab.judges.belief import Heard, first_messages
 from lab.judges.counting import COUNTING
 from lab.judges.history import Alert, History, Rule, Step

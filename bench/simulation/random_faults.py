@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.script import BOOT, NODES, Firewall, Script, Service
 from bench.shared.simulator.spans import Span
+from lab.judges.bad_time import CALM
 from lab.judges.blame import Blockade
 from lab.judges.history import RESTART_TIME
 
@@ -29,8 +30,6 @@ _REST: Final = 10.0
 """Seconds after the last fault, in which the sidecars have to agree."""
 _LONG_REST: Final = 20.0
 """The same if everything is slow."""
-CALM: Final = 300.0
-"""Seconds of good writes that end an alert about a fault that comes and goes."""
 
 
 class FaultKind(StrEnum):

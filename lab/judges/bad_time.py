@@ -17,6 +17,8 @@ NEEDS_A_TICKET: Final = 3 * 60.0
 """Seconds of the window in which writes must be slow or blocked until a person must know."""
 NEEDS_A_PAGE: Final = 5 * 60.0
 """Seconds of the window in which writes must be blocked until that needs a page."""
+CALM: Final = 5 * 60.0
+"""Seconds of good writes that end such an alert. A shorter time could lie between two bursts."""
 _UNMEASURED: Final = 5.0
 """Seconds of each bad time that can pass before the next write probe is sent."""
 _DELIVERY: Final = 60.0

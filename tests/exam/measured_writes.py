@@ -38,7 +38,7 @@ def expect_page(exam, since, seconds):
 
 
 @contextmanager
-def _idle(exam):
+def idle(exam):
     """Stop the writer, so that the sidecars are the only clients."""
     began = time.time()
     exam.writer.close()
@@ -81,7 +81,7 @@ def idle_follower_disk_hangs(exam):
 def _hanging_while_idle(exam, server):
     """Yield the start of the hang. The writer returns before its end, to prove the effect on the writes."""
     with ExitStack() as hang:
-        with _idle(exam):
+        with idle(exam):
             exam.say(f"the disk of {server.name} hangs, and no client writes")
             hang.enter_context(server.disk.hanging())
             yield time.time()

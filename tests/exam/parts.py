@@ -16,8 +16,13 @@ from tests.exam.steps import STEPS
 PER_CLUSTER = 3
 """A step takes about four minutes, and the start of a cluster one more."""
 _PACKAGED = ("vault", "openbao", "nomad")
-_ON_EACH_SYSTEM = ("reboot-beside-dead-voter", "refresh-beside-dead-voter", "removed-voter-stays-dead")
-"""Each autopilot treats a dead voter in its own way."""
+_ON_EACH_SYSTEM = (
+    "reboot-beside-dead-voter",
+    "refresh-beside-dead-voter",
+    "removed-voter-stays-dead",
+    "revoked-token",
+)
+"""Each autopilot treats a dead voter in its own way, and each system shows other things without a token."""
 _OTHER_SOURCES = {
     "no-token": ("follower-killed", "leader-frozen"),
     "probe.tls": ("follower-frozen", "leader-disk-hangs"),

@@ -9,6 +9,7 @@ from lab.judges import judge
 from tests.exam import (
     advice,
     auto_unseal,
+    bad_times,
     clients,
     degraded,
     disturbances,
@@ -275,6 +276,14 @@ STEPS = {
         write_states.follower_probe_fails, stops=0, needs="write_probe no_promotions"
     ),
     "standby-probes-fail": Kind(write_states.standby_probes_fail, stops=2, needs="write_probe has_seal"),
+    "slowness-recurs": Kind(bad_times.slowness_recurs, is_alone=True, needs=_SLOW_DISKS),
+    "outages-recur": Kind(bad_times.outages_recur, is_alone=True, needs="write_probe gossip_port five_or_more"),
+    "revoked-token": Kind(bad_times.revoked_token, is_alone=True, needs="token tokens_expire"),
+    "firewall-spares-open": Kind(bad_times.firewall_spares_open_connections, needs="write_probe has_seal"),
+    "witness-of-outage-dies": Kind(
+        bad_times.witness_of_outage_dies, needs="three_voters samples_main_loop token"
+    ),
+    "outage-changes-cause": Kind(bad_times.outage_changes_its_cause, needs="gossip_port keeps_dead_servers"),
 }
 BASIC = (
     *(

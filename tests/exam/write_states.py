@@ -27,7 +27,7 @@ _LATE = 10.0
 _PAGE_WITHIN = 70.0
 """Seconds: 40 s of failed probes, and the delivery."""
 _LASTS = 150.0
-_CLIENT_TIMEOUT = 5.0
+CLIENT_TIMEOUT = 5.0
 """Seconds. The sidecars regard a write as failed only after this time."""
 _FSYNCS = 9.4
 """A write on Vault takes as long as this number of fsyncs, including those of the writes before it."""
@@ -35,7 +35,7 @@ _COUNTER = "raft_cluster_writes_blocked_seconds_total"
 _UNKNOWN = "RaftWritesUnknown"
 
 
-class _Watch:
+class Watch:
     """Compares what the sidecars of ``servers`` report from now on with the history of the writer."""
 
     def __init__(self, exam, servers=None):
@@ -193,7 +193,7 @@ def _expect_yes(exam):
 
 def majority_of_other_ca(exam):
     """Two servers restart with certificates of another CA. Only the third one's probe can tell."""
-    cluster, watch = exam.cluster, _Watch(exam)
+    cluster, watch = exam.cluster, Watch(exam)
     spoiled = faults.a_majority(exam)[::-1]
     (third,) = (each for each in cluster.servers if each not in spoiled)
     exam.say(f"restart {names(spoiled)} with certificates of another CA")
@@ -217,7 +217,7 @@ def majority_of_other_ca(exam):
 
 def two_outages(exam):
     """A majority dies. One of its servers returns, and dies again after writes have worked for 30 s."""
-    watch, dead = _Watch(exam), faults.a_majority(exam)
+    watch, dead = Watch(exam), faults.a_majority(exam)
     exam.say(f"kill {names(dead)}")
     with exam.away(*dead):
         for server in dead:
@@ -249,21 +249,21 @@ def _slow_disks(exam, seconds):
     """Let each write take about so many seconds. Yield the start. DemoError if writes took another time."""
     cluster, leader = exam.cluster, exam.cluster.leader()
     exam.say(f"all disks are slow, so that a write takes about {seconds:g} s")
-    exam.writer.timeout = _CLIENT_TIMEOUT
+    exam.writer.timeout = CLIENT_TIMEOUT
     try:
         with exam.away(*cluster.servers):
             with together(*(slow_disk(each, seconds / _FSYNCS) for each in cluster.servers)):
                 began = time.time()
                 yield began
                 writes = exam.history.writes_since(began + _LATE)
-                took = median(_timed_write(leader) for _ in range(3 if seconds > _CLIENT_TIMEOUT else 7))
+                took = median(_timed_write(leader) for _ in range(3 if seconds > CLIENT_TIMEOUT else 7))
             worked = sum(each.acknowledged for each in writes)
             exam.say(f"a write took {took:.1f} s, and {worked} of {len(writes)} were in time")
             exam.until_healthy()
     finally:
         exam.writer.timeout = WRITE_TIMEOUT
     # Writes that their clients have abandoned still queue up, so late writes have no upper limit.
-    if not seconds / 1.5 < took < (seconds * 1.5 if seconds < _CLIENT_TIMEOUT else inf):
+    if not seconds / 1.5 < took < (seconds * 1.5 if seconds < CLIENT_TIMEOUT else inf):
         raise DemoError(f"expected writes of about {seconds:g} s, got {took:.1f} s")
 
 
@@ -274,7 +274,7 @@ def _timed_write(server):
 
 
 def _working_slowly(exam, seconds):
-    watch = _Watch(exam)
+    watch = Watch(exam)
     with _slow_disks(exam, seconds):
         time.sleep(_LASTS)
         exam.command(exam.follower(), "health")
@@ -300,7 +300,7 @@ def slower_writes(exam):
 
 def _too_late(exam, pages, is_true):
     """Let each write take 10 s, and expect one of these pages. ``is_true`` judges the answers after it."""
-    watch, servers = _Watch(exam), exam.cluster.servers
+    watch, servers = Watch(exam), exam.cluster.servers
     with _slow_disks(exam, 10.0) as began:
         _expect_lasting_page(exam, began, servers, servers)
         exam.command(exam.follower(), "health")
@@ -338,7 +338,7 @@ def late_writes_two_probes(exam):
 
 def successor_takes_over(exam):
     """The leader's audit disk is full. After a minute, the operator kills the leader."""
-    cluster, watch, leader = exam.cluster, _Watch(exam), exam.cluster.leader()
+    cluster, watch, leader = exam.cluster, Watch(exam), exam.cluster.leader()
     exam.say(f"the audit log of {leader.name} is full")
     with exam.away(leader):
         with leader.audit_disk.full():
@@ -372,7 +372,7 @@ def only_sidecar_on_follower(exam):
             cluster.sidecars[other.id].stop()
         cluster.replace_sidecar(server)
         time.sleep(judge.ALERT_DELAY)
-        watch = _Watch(exam, [server])
+        watch = Watch(exam, [server])
         exam.say(f"the disk of {leader.name} hangs")
         with exam.away(leader):
             with leader.disk.hanging():
@@ -390,7 +390,7 @@ def only_sidecar_on_follower(exam):
 
 def sealed_beside_refused_token(exam):
     """All servers return sealed, and refuse the token. The quorum returns, but one server stays sealed."""
-    cluster, watch, last = exam.cluster, _Watch(exam), exam.follower()
+    cluster, watch, last = exam.cluster, Watch(exam), exam.follower()
     others = [each for each in cluster.servers if each is not last]
     members = *cluster.servers, *cluster.bystanders
     exam.say("revoke the token of the sidecars, and restart all servers")
@@ -419,7 +419,7 @@ def sealed_beside_refused_token(exam):
 
 def rate_limit(exam):
     """A quota refuses the probes, while all other writes work."""
-    watch, server = _Watch(exam), exam.follower()
+    watch, server = Watch(exam), exam.follower()
     refusals = 'raft_write_probes_total{result="cant_tell"}'
     before = watch.metric(server, re.escape(refusals)) or 0.0
     exam.say("a rate limit refuses the write probes")
@@ -439,7 +439,7 @@ def rate_limit(exam):
 
 def follower_probe_fails(exam):
     """One follower can't forward. That is a ticket, and no blocked time."""
-    watch = _Watch(exam)
+    watch = Watch(exam)
     clients.follower_cannot_forward(exam)
     watch.until_resolved()
     watch.expect("writes work", _says_working, watch.began)
@@ -448,7 +448,7 @@ def follower_probe_fails(exam):
 
 def standby_probes_fail(exam):
     """The standbys only redirect, and the leader's probe works. Writes count as blocked."""
-    watch = _Watch(exam)
+    watch = Watch(exam)
     clients.standbys_cannot_forward(exam)
     watch.until_resolved()
     start, end = max(watch.outages(), key=lambda span: span[1] - span[0])
