@@ -12,25 +12,29 @@ from lab.walkthrough import INSTALL, SETUP, clusters_on
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("namespaces")]
 
-ROWS, COLUMNS = 40, "160"
+ROWS, COLUMNS = 40, 160
 
 
 def first_screen(host, *wanted):
-    """Wait until it has the first of these patterns. Then it must have the others too."""
+    """Wait until it has the first of these patterns. Then it must have the others too.
+
+    Only a terminal gets one screen. A pipe gets all lines, and one more about a busy CPU moves the rest down.
+    """
 
     def read():
-        screen = "\n".join(host.sh("raft-exporter doctor", COLUMNS=COLUMNS).stdout.splitlines()[:ROWS])
+        screen = "\n".join(in_terminal(host, COLUMNS))
         return re.search(wanted[0], screen) and screen
 
     screen = require(f"doctor shows {wanted[0]}", read, 2)
     assert all(re.search(each, screen) for each in wanted), screen
+    assert len(screen.splitlines()) <= ROWS, screen
     return screen
 
 
-def in_terminal(host):
-    """Return the rows that ``doctor`` prints in a terminal of 120 columns."""
-    script = "script --quiet --command 'stty cols 120; raft-exporter doctor' /dev/null"
-    return host.run(script, TERM="xterm").splitlines()
+def in_terminal(host, columns=120):
+    """Return the rows that ``doctor`` prints in a terminal, without their colours."""
+    script = f"script --quiet --command 'stty cols {columns}; raft-exporter doctor' /dev/null"
+    return re.sub(r"\x1b\[[\d;]*m", "", host.run(script, TERM="xterm")).splitlines()
 
 
 @contextmanager
