@@ -146,6 +146,21 @@ def _idle_without_token(exam):
     watch.expect_pages(_UNKNOWN)
 
 
+def permissions_lost(exam):
+    """The token stays valid, but its policy allows nothing. No probe has a result, and no client writes."""
+    cluster, watch = exam.cluster, Watch(exam)
+    exam.say("the policy of the sidecars loses all permissions, and no client writes")
+    with idle(exam):
+        try:
+            cluster.leader().token('path "nothing" { capabilities = ["read"] }')  # it replaces the policy
+            _expect_blind_page(exam, watch)
+        finally:
+            cluster.write_token()
+    watch.until_resolved()
+    _print_messages(exam, watch.began)
+    watch.expect_pages(_UNKNOWN)
+
+
 def _expect_blind_page(exam, watch):
     expect_page(exam, watch.began, _BLIND_PAGE_WITHIN + exam.history.longer_scrape)
     time.sleep(max(watch.began + _UNPROVEN_AFTER + 10 - time.time(), 0))

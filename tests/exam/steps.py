@@ -277,8 +277,11 @@ STEPS = {
     ),
     "standby-probes-fail": Kind(write_states.standby_probes_fail, stops=2, needs="write_probe has_seal"),
     "slowness-recurs": Kind(bad_times.slowness_recurs, is_alone=True, needs=_SLOW_DISKS),
-    "outages-recur": Kind(bad_times.outages_recur, is_alone=True, needs="write_probe gossip_port five_or_more"),
+    "outages-recur": Kind(
+        bad_times.outages_recur, is_alone=True, needs="write_probe gossip_port five_or_more"
+    ),
     "revoked-token": Kind(bad_times.revoked_token, is_alone=True, needs="token tokens_expire"),
+    "permissions-lost": Kind(bad_times.permissions_lost, stops=0, needs="write_probe has_seal"),
     "firewall-spares-open": Kind(bad_times.firewall_spares_open_connections, needs="write_probe has_seal"),
     "witness-of-outage-dies": Kind(
         bad_times.witness_of_outage_dies, needs="three_voters samples_main_loop token"
