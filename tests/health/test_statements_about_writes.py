@@ -57,6 +57,15 @@ def test_a_rejected_token_pages_after_a_minute_without_a_commit_and_no_view_says
     assert pages(sidecars.configure(refused_token="").run(65)) == set()
 
 
+def test_without_a_token_the_report_has_no_working_writes_after_the_last_commit():
+    sidecars = refused(writes=True).run(10)
+    sidecars.writes = False
+    periods = sidecars["n2"].health.writes.inferred
+    proven_until = periods[-1].end
+    sidecars.run(20)
+    assert periods[-1].end == pytest.approx(proven_until, abs=2)
+
+
 @pytest.mark.slow
 def test_single_commits_do_not_end_that_page_but_five_minutes_of_commits_do():
     sidecars = refused().run(65)

@@ -100,7 +100,9 @@ class Writes(Struct, frozen=True, kw_only=True):
             return cls(at=at, state=state, probes=probes, may_stop=True)
         is_unproven = not probes.work and at - inference.committed_at >= _RECENT_COMMIT
         if inference.work and inference.is_blind and is_unproven:
-            inference = replace(inference, work=None, has_proof_of_work=False)
+            # Writes may have stopped just after the last commit, although it has counted until now.
+            doubted_since = min(inference.doubted_since, at - _RECENT_COMMIT)
+            inference = replace(inference, work=None, has_proof_of_work=False, doubted_since=doubted_since)
         if probes.fail or inference.work is False:
             state = WriteState.BLOCKED
         elif inference.work is None or probes.suspected_since is not None or may_fail_again:
