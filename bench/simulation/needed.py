@@ -65,7 +65,7 @@ def endless_alerts(history: History, raised: Sequence[RaisedAlert], bad: Spans) 
     notify again between two bursts. docs/development/timing.md has these times.
     """
     repaired = max((each.ended for each in history.absences), default=0.0)
-    is_long = len(bad.starts) > 1 and filled_at(list(bad), NEEDS_A_TICKET * 0.9) is not None
+    is_long = filled_at(list(bad), NEEDS_A_TICKET * 0.9) is not None
     calm = dict.fromkeys(_OF_BAD_TIMES, CALM) if is_long else {"RaftCommitSlow": _WINDOW_EMPTIES}
     for alert in raised:
         name = alert.labels.alertname

@@ -296,16 +296,25 @@ class _Sidecar(Sidecar):
     def _observed_by_polls(self, evidence: Evidence, now: float) -> None:
         """Take what the API of a secured server shows: no heartbeats, and little without a token."""
         has_token = now not in self._token_refused
-        if isinstance(evidence, NodeStatus):
-            status = NodeStatus(Role.UNKNOWN, commit_index=evidence.commit_index, heartbeats=False)
-            if has_token or self.world.script.names_leader:
-                leader, address = evidence.leader_id, evidence.leader_address
-                status = replace(status, role=evidence.role, leader_id=leader, leader_address=address)
-            super()._observed(replace(evidence, heartbeats=False) if has_token else status, now)
-            if has_token:
-                self._send_request(now, leads=evidence.role is Role.LEADER)
+        if isinstance(evidence, NodeStatus) and has_token:
+            super()._observed(replace(evidence, heartbeats=False), now)
+            self._send_request(now, leads=evidence.role is Role.LEADER)
+        elif isinstance(evidence, NodeStatus):
+            super()._observed(self._without_token(evidence, now), now)
         elif has_token and not isinstance(evidence, HeartbeatsAnswered):
             super()._observed(evidence, now)
+
+    def _without_token(self, status: NodeStatus, now: float) -> NodeStatus:
+        """Return the commit index, as on Vault, or the leader and the last commit's age, as on Nomad."""
+        if not self.world.script.names_leader:
+            return NodeStatus(Role.UNKNOWN, commit_index=status.commit_index, heartbeats=False)
+        return NodeStatus(
+            status.role,
+            leader_id=status.leader_id,
+            leader_address=status.leader_address,
+            heartbeats=False,
+            commit_age=now - self.raft.committed_at(self.node, now),
+        )
 
     def _time(self, now: float) -> float:
         if self._probe and self._clock.was_paused(now):

@@ -89,13 +89,19 @@ class SimulatedWriteProbe:
         """Return the result of the open probe. None while the sidecar still waits for it."""
         if now in self._api_closed:
             return WriteResult.FAILED
-        if now in self._token_refused and self._world.works(self._node, now):
+        if now in self._token_refused and self._checks_tokens(now):
             return WriteResult.CANT_TELL
         result = write_through(self._world, self._raft, self._node, now)
         if result is WriteResult.FAILED or (result and waited >= self._world.write_seconds(now)):
             return result
         gives_up = waited >= self._patience or (waited >= FAILED_AFTER and self._has_new_leader(now))
         return WriteResult.FAILED if gives_up else None
+
+    def _checks_tokens(self, now: float) -> bool:
+        """A secured server rejects a token even while its main loop hangs, as Vault and Consul do."""
+        world, node = self._world, self._node
+        service = Service.RAFT if world.script.is_secured else Service.MAIN_LOOP
+        return now not in world.down[service][node] and now not in world.paused[service][node]
 
     def _has_new_leader(self, now: float) -> bool:
         return self._raft.state(self._node, now).leader not in {"", self._leader}

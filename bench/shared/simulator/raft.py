@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import heapq
 import random
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple
@@ -57,6 +57,10 @@ class History:
     def log(self, node: str, at: float) -> tuple[int, int]:
         """Return the last index and the commit index of a node at a time."""
         return self.logs[min(int(at / STEP), len(self.logs) - 1)][node]
+
+    def committed_at(self, node: str, at: float) -> float:
+        """Return when the commit index of a node last grew before a time."""
+        return STEP * bisect_left(self.logs, self.log(node, at)[1], key=lambda each: each[node][1])
 
     def state(self, node: str, at: float) -> RaftState:
         """Return the role, term and leader of a node at a time."""

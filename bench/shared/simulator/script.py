@@ -136,7 +136,7 @@ class Script:
     rejected gets only its node's commit index.
     """
     names_leader: bool = False
-    """Whether a secured server also names its leader without a token, as Nomad does."""
+    """Whether such a sidecar instead gets the leader and the age of the last commit, as on Nomad."""
 
     @property
     def members(self) -> tuple[str, ...]:
