@@ -16,6 +16,7 @@ write probe, no sidecar can see slow disks, so no page is due for them.
 With ``--firewalls``, a seed stands for a lasting firewall for the Raft port: on one host, for outgoing or
 incoming connections or both, on two hosts at once, or for one link in one direction. One of five voters can
 be dead too. Each title must then name the hosts of the firewalls, and no title or step may blame another one.
+One of three voters that can't open connections must page.
 
 With ``--bad-times``, a seed stands for one of these: outages or slow writes that come and go for twelve
 minutes, writes that always take about 5 s, a revoked token in a busy cluster whose leader may then hang, or a

@@ -42,7 +42,10 @@ class Effects(NamedTuple):
     blocked: Spans
     at_risk: Spans
     strained: Spans
-    """When the present leader reached only a bare majority. That allows a page, but does not demand one."""
+    """When the present leader reached only a bare majority, or a voter could have blocked the next election.
+
+    That allows a page, but does not demand one. Only a lasting firewall does, because all sidecars then run.
+    """
 
     @property
     def outages(self) -> Spans:
@@ -142,11 +145,14 @@ def effects_of(world: World, committing: Sequence[str]) -> Effects:
     blocked, at_risk, strained = [], [], []
     for step, leader in enumerate(committing):
         span = step * STEP, (step + 1) * STEP
+        may_block = world.may_block_election(span[0])
         if not world.takes_writes(leader, span[0]):
             blocked.append(span)
-        elif not all(world.has_quorum(span[0], without=node) for node in world.script.nodes):
+        elif (may_block and world.script.blockades) or not all(
+            world.has_quorum(span[0], without=node) for node in world.script.nodes
+        ):
             at_risk.append(span)
-        elif len(world.followers(leader, span[0])) < world.script.majority:
+        elif may_block or len(world.followers(leader, span[0])) < world.script.majority:
             strained.append(span)
     return Effects(Spans(blocked), Spans(at_risk), Spans(strained))
 

@@ -203,6 +203,8 @@ class Member:
         """When the member's own sidecar last returned a report."""
         self.has_silent_sidecar = False
         """Whether the member's own sidecar has reported before, but did not answer the last request."""
+        self.sidecar_times_out = False
+        """Whether that request got no answer in time. A sidecar that is stopped refuses it instead."""
         self.answered_id = ""
         """The id in the answer to a probe, if the member is only known by its address."""
         self.own_log_at = NEVER
@@ -479,6 +481,7 @@ class Member:
                 self.sidecar_at, self.has_sidecar = at, True
             is_silent = result.outcome in {Outcome.REFUSED, Outcome.TIMEOUT}
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
+            self.sidecar_times_out = self.has_silent_sidecar and result.outcome is Outcome.TIMEOUT
             self.sealed_at = at if result.sealed else NEVER
             self.not_joined_at = at if result.not_joined else NEVER
             self.knew_removal_at = at if result.knows_removal else self.knew_removal_at

@@ -484,6 +484,14 @@ def test_the_first_error_of_the_outage_takes_precedence_over_its_consequences(do
 
 
 @pytest.mark.usefixtures("terminal")
+def test_on_an_isolated_host_the_problem_began_with_the_suspected_outage(doctor):
+    ticket = replace(offline_check("n3"), since_seconds=30.0)
+    health = HealthView("unknown", (ticket,), suspected=outage(90.0).checks[0])
+    text = "".join(doctor("[ERROR] cause", "alfa", "bravo", health=health))
+    assert ("[ERROR] cause" in text, "before the problem began" in text) == (True, False)
+
+
+@pytest.mark.usefixtures("terminal")
 @pytest.mark.parametrize(("is_running", "shown"), [(True, "first"), (False, "last")])
 def test_with_room_for_one_line_only_an_ended_server_shows_its_last(doctor, monkeypatch, is_running, shown):
     process = service.ServerProcess(Path("/nowhere"), [], 0.0, is_paused=False, listens=True)

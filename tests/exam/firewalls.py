@@ -3,7 +3,7 @@
 import re
 import time
 
-from lab.faults import firewall, together
+from lab.faults import RESET, firewall, together
 from lab.judges.belief import first_messages
 from lab.judges.blame import Blockade
 from tests.exam.examination import names, recorded
@@ -18,7 +18,24 @@ def block_outgoing(exam):
     server = exam.follower()
     what = f"a firewall on {server.name} drops its connections to the Raft ports"
     fault = _dropped(exam, server, "OUTPUT -d", exam.cluster.servers)
-    _suffer(exam, what, fault, [server], "can't connect to the Raft port of any other server")
+    _suffer_outgoing(exam, what, fault, server)
+
+
+def block_own_port_too(exam):
+    """The same with a rule that does not exempt the loopback device, and so covers the host's own port."""
+    server = exam.follower()
+    what = f"a firewall on {server.name} rejects its connections to all Raft ports, including its own"
+    fault = firewall(exam.cluster, server, f"OUTPUT -p tcp --dport {server.raft_port} -j {RESET}")
+    _suffer_outgoing(exam, what, fault, server)
+
+
+def _suffer_outgoing(exam, what, fault, server):
+    """With three voters, the follower may block the next election, which pages. With five, it is a ticket."""
+    effect = r"One more failure may stop writes\. " if len(exam.cluster.servers) == 3 else ""
+    name = re.escape(_shown_names(exam)[server.name])
+    _suffer(
+        exam, what, fault, [server], rf": {effect}{name} can't connect to the Raft port of any other server"
+    )
 
 
 def block_incoming(exam):

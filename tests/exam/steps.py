@@ -110,6 +110,7 @@ STEPS = {
     "link-cut": Kind(faults.cut_link),
     "one-way-cut": Kind(faults.cut_one_way),
     "outgoing-blocked": Kind(firewalls.block_outgoing),
+    "own-port-blocked": Kind(firewalls.block_own_port_too),
     "incoming-blocked": Kind(firewalls.block_incoming),
     "link-blocked": Kind(firewalls.block_link, stops=0),
     "two-hosts-blocked": Kind(firewalls.block_two_hosts),

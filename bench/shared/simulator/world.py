@@ -222,6 +222,18 @@ class World:
             for leader in working
         )
 
+    def may_block_election(self, at: float) -> bool:
+        """Return whether a firewall keeps one of three voters from opening connections to both others.
+
+        That voter can't win an election, but can refuse its vote to the only other candidate. The simulated
+        Raft does not do that, but a real one does.
+        """
+        nodes = self.script.nodes
+        return len(nodes) == self.script.majority + 1 and any(
+            all(self.firewall(node, other, Service.RAFT, at, is_new=True) for other in nodes if other != node)
+            for node in nodes
+        )
+
     def send(self, source: str, target: str, at: float, kind: int, until: float) -> Sent:
         """Send data on an open connection.
 

@@ -47,8 +47,10 @@ class Diagnosis:
     def __init__(self, context: ClusterContext, *, is_troubled: bool) -> None:
         self._context, self._now = context, time.time()
         health = context.health
-        listed = (each for view in context.healths for each in (*view.checks, *view.confirming))
-        present = [each for each in listed if each.check != TEST_ALERT.name]
+        listed = (
+            each for view in context.healths for each in (*view.checks, *view.confirming, view.suspected)
+        )
+        present = [each for each in listed if each and each.check != TEST_ALERT.name]
         past = past_problems(context.events or (), self._now)
         starts = [self._now - each.since_seconds for each in present]
         critical = [self._now - each.since_seconds for each in present if each.severity == Severity.CRITICAL]

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from raft_exporter.health.checks import causes, leader, members, node, quorum
+from raft_exporter.health.checks import causes, connections, leader, members, node, quorum
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.problems.problem import Phase, Problem
 
@@ -37,7 +37,7 @@ while there is a leader.
 _VAGUE: Final = {
     cause.name
     for cause in (causes.NOT_FOLLOWING, leader.NO_ELECTION_OR_AUDIT, leader.SHORT_LIVED, leader.RECURRING)
-}
+} | {connections.VOTERS_UNREACHABLE.name}
 """The names of the causes that only describe a symptom. A ticket with a real cause explains more."""
 
 AFTER_TICKET: Final = {

@@ -18,12 +18,19 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.standing import UNLISTED
+from raft_exporter.health.write_sentences import WriteEffect
 
 NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
     "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, "
     f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
+    effect=WriteEffect.MAY_BE_BLOCKED,
 )
+IN_DOUBT: Final = (
+    "No sidecar that Prometheus scrapes can reach a majority of the voters. If the network is partitioned, "
+    "the other side may still work."
+)
+"""The text of the page. Prometheus can be on the smaller side of a partition, together with this sidecar."""
 
 
 def lost_voters(state: ClusterState) -> list[str]:

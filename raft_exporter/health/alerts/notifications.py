@@ -19,7 +19,7 @@ from msgspec.structs import astuple, replace
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET, explaining_ticket
-from raft_exporter.health.alerts.isolation import implied_loss, own_name, who_is_lost
+from raft_exporter.health.alerts.isolation import IN_DOUBT, implied_loss, own_name, who_is_lost
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
@@ -43,7 +43,6 @@ from raft_exporter.health.voters.standing import Absence
 from raft_exporter.health.write_sentences import WriteEffect, effect_by_record, joined, present_state
 
 _SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
-_ISOLATED: Final = "No sidecar that Prometheus scrapes can reach a majority of the voters."
 _LONG_STEP: Final = 300
 """The length in characters above which the advice in an alert gets no further sentence.
 
@@ -382,7 +381,7 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
     it.
     """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
-    text = joined(_ISOLATED, problem.text)
+    text = joined(IN_DOUBT, problem.text)
     # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
     # rules prefer the text of a sidecar that knows the real cause.
     problem = replace(problem, text=text, lasting_text=text, cause=None)

@@ -18,6 +18,7 @@ from enum import Enum
 from typing import Final, NamedTuple
 
 from raft_exporter.health.alerts.witness import Witness
+from raft_exporter.health.checks.connections import BLOCKED
 from raft_exporter.health.problems.problem import Problem
 
 OUTVOTED: Final = 0.5
@@ -51,6 +52,9 @@ class TextRank(Enum):
     @classmethod
     def of(cls, problem: Problem) -> TextRank:
         """Return the rank of this sidecar's text about a problem that has not ended."""
+        # All sidecars name the same failed links, but those behind the links may not know that writes work.
+        if problem.cause is BLOCKED and not problem.effect:
+            return cls.REPORTED_WITH_CAUSE
         if problem.own:
             return cls.FOUND if problem.cause is None else cls.FOUND_WITH_CAUSE
         return cls.REPORTED if problem.cause is None else cls.REPORTED_WITH_CAUSE

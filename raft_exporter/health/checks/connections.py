@@ -19,6 +19,7 @@ from raft_exporter.health.checks.check import Cause, CheckInput, Finding
 from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import links, participation
+from raft_exporter.health.write_sentences import WriteEffect
 
 _LOOPBACK: Final = Cause(
     "loopback",
@@ -100,6 +101,33 @@ CANT_CONNECT: Final = Cause(
     "On {member}, check the firewall and the routes for outgoing connections to the Raft port.",
     "{member} can't connect to the Raft port of any other server.",
 )
+MAY_BLOCK_ELECTION: Final = Cause(
+    CANT_CONNECT.name,
+    f"{CANT_CONNECT.step} Do not restart {{others}} until that is fixed.",
+    CANT_CONNECT.summary,
+    effect=WriteEffect.ONE_MORE_MAY_STOP,
+    restart_helps=False,
+)
+"""The cause of ``quorum_at_risk`` if one of three voters can't open connections.
+
+That voter still stores entries and votes, but can't win an election. If its log or its term is ahead when the
+leader fails, it refuses its vote to the only other candidate.
+"""
+VOTERS_UNREACHABLE: Final = Cause(
+    "voters_unreachable",
+    "Find the unreachable voters with raft-exporter status. Then check their network and power.",
+    "Some voters are unreachable, and the cluster has no leader.",
+)
+"""The cause of ``no_leader`` while the hosts of some voters do not answer, as when a zone is cut off."""
+LARGE_PACKETS: Final = Cause(
+    "large_packets",
+    "Test the network between the servers with large packets: ping -M do -s 1472 (the MTU minus 28). If only "
+    "small pings work, correct the MTU. Otherwise, run raft-exporter doctor on each server.",
+    "Several servers seem hung, and one host may be losing large packets.",
+)
+"""The cause of a page that ``large_packets.py`` explains. That module has the texts that name the host."""
+OF_NETWORK: Final = (BLOCKED, LARGE_PACKETS)
+"""The causes that ``failed_links.py`` can give to each page about the quorum or a missing leader."""
 SYMPTOMS: Final = (ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING)
 """The causes that only say that connections fail, and not where."""
 CAUSES: Final = (_LOOPBACK, *SYMPTOMS, NOT_IN_GOSSIP, CANT_CONNECT)

@@ -236,7 +236,7 @@ QUORUM_LOST: Final = HealthCheck(
     condition=_quorum_lost,
     effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
-    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), connections.BLOCKED),
+    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), *connections.OF_NETWORK),
     meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
         # Sidecars that start during the repair can find further problems for a moment. This page keeps firing
@@ -464,6 +464,12 @@ QUORUM_AT_RISK: Final = HealthCheck(
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
-    causes=(*_AT_RISK.values(), _BROKEN_LINK, DEPARTED, connections.BLOCKED),
+    causes=(
+        *_AT_RISK.values(),
+        _BROKEN_LINK,
+        DEPARTED,
+        *connections.OF_NETWORK,
+        connections.MAY_BLOCK_ELECTION,
+    ),
     meaning=CheckMeaning(caused_by_restart=True, about_voters=True, ends_start_wait=True),
 )

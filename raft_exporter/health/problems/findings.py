@@ -17,8 +17,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
-from raft_exporter.health.checks.connections import CANT_CONNECT
+from raft_exporter.health.checks.connections import BLOCKED, CANT_CONNECT
 from raft_exporter.health.checks.failed_links import OF_TICKETS, FailedLinks
+from raft_exporter.health.checks.large_packets import LostPackets, lost_packets
 from raft_exporter.health.checks.members import PEER_UNREACHABLE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
@@ -80,6 +81,9 @@ class Findings:
         self._debounce = CauseDebounce()
         self._link_texts = "", ""
         """The title and the step of a ticket about the links that fail."""
+        self._lost_packets: LostPackets | None = None
+        self._reported: dict[tuple[Key, str], Finding] = {}
+        """This sidecar's texts for the network faults in the others' reports, by problem and cause."""
 
     def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
@@ -107,16 +111,19 @@ class Findings:
         self.absent = inputs.absent
 
     def with_diagnosis(self, problem: Problem) -> Problem:
-        """Return a ticket about failed links with this sidecar's diagnosis. Other problems stay unchanged.
+        """Return a reported problem with this sidecar's diagnosis, if a network fault explains it.
 
-        Only the sidecar at the start of a link finds the problem, and its report has no text. The other
-        sidecars have the same diagnosis, so all of them show the same title.
+        A report has only the name of a cause, and Prometheus may first scrape a sidecar that has not found
+        the problem itself. All sidecars have the same diagnosis, so each of them can name the hosts.
         """
-        is_of_link = any(problem.peer in link for link in self.links.diagnosis.failed)
-        if problem.own or not is_of_link or problem.cause not in OF_TICKETS:
+        if problem.own or problem.cause is None:
             return problem
-        what, step = self._link_texts
-        return replace(problem, missing=what, mixed_step=step)
+        if problem.cause in OF_TICKETS and any(problem.peer in link for link in self.links.diagnosis.failed):
+            what, step = self._link_texts
+            return replace(problem, missing=what, mixed_step=step)
+        if found := self._reported.get((problem.key, problem.cause.name)):
+            return replace(problem, missing=found.missing, mixed_step=found.mixed_step, detail=found.detail)
+        return problem
 
     def _run_checks(self, inputs: CheckInput) -> Iterator[tuple[Key, Finding]]:
         """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
@@ -127,7 +134,17 @@ class Findings:
         judges_cluster = inputs.state.speaks_for_cluster and not inputs.is_never_initialized
         ticket = self.firing.get((PEER_UNREACHABLE.name, inputs.state.node.id or ""))
         is_known = ticket is not None and ticket.present.cause is CANT_CONNECT
-        links = FailedLinks(inputs, self.links.diagnosis, is_known)
+        page = self.firing.get(_AT_RISK)
+        self._lost_packets = lost_packets(inputs, self._lost_packets)
+        paged = page.present.members if page else ()
+        links = FailedLinks(inputs, self.links.diagnosis, is_known, paged, self._lost_packets)
+        # After a repair, the diagnosis ends some seconds before the reports do. The last texts then stay.
+        self._reported = {
+            key: self._reported.get(key, found)
+            if found.cause is BLOCKED and not links.diagnosis.failed
+            else found
+            for key, found in _reported_faults(links)
+        }
         self._link_texts = links.ticket_texts() if links.diagnosis.failed else ("", "")
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
@@ -219,6 +236,19 @@ class Findings:
             elif check.show_pending:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.extra_wait)
         self.firing = self._debounce.settled(self.firing, fired, inputs)
+
+
+def _reported_faults(links: FailedLinks) -> Iterator[tuple[tuple[Key, str], Finding]]:
+    """Yield each problem and cause in the others' reports that a network fault explains, with its texts."""
+    inputs = links.inputs
+    reports = inputs.voter_input.reports_within(inputs.state.thresholds.gone_after).values()
+    for name, peer, cause_name in {row for received in reports for row in received.report.causes}:
+        check = BY_NAME.get(name)
+        cause = next((each for each in check.causes if each.name == cause_name), None) if check else None
+        if check and cause:
+            found = links.with_texts(check, Finding(peer=peer, cause=cause, members=tuple(inputs.absent)))
+            if found.missing:
+                yield ((name, peer), cause_name), found
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

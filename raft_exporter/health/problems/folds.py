@@ -10,7 +10,7 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from raft_exporter.health.checks import causes
+from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE
@@ -22,6 +22,7 @@ RELATED: Final = "related"
 """Marks a folded problem that adds information to the problem that is shown for its incident."""
 REPEATED: Final = "repeated"
 """Marks a folded problem that only repeats the problem that is shown for its incident."""
+_OF_NETWORK: Final = (*connections.OF_NETWORK, connections.MAY_BLOCK_ELECTION)
 
 
 def folds_of(
@@ -82,4 +83,6 @@ def _urgency(problem: Problem) -> tuple[bool, ...]:
 def _is_named(part: Problem, whole: Problem) -> bool:
     """Return whether the title of ``whole`` already names the member and the cause of ``part``."""
     is_missing = part.check is PEER_OFFLINE and part.peer in whole.present.members
-    return is_missing or part.title in whole.title
+    # A diagnosis of the network names all of its hosts, and each problem that it explains has the same one.
+    is_diagnosed = bool(part.present.missing) and whole.present.cause in _OF_NETWORK
+    return is_missing or is_diagnosed or part.title in whole.title

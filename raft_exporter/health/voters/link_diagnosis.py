@@ -16,7 +16,7 @@ from typing import NamedTuple, TypeAlias
 from msgspec import Struct
 
 from raft_exporter.cluster.links import LinkState, ObservedLink
-from raft_exporter.health.voters.participation import may_be_blocked_here
+from raft_exporter.health.voters.participation import is_still_followed, may_be_blocked_here
 from raft_exporter.health.voters.voter_input import VoterInput
 
 _Observed: TypeAlias = Mapping[str, Mapping[str, ObservedLink]]
@@ -45,6 +45,11 @@ class LinkDiagnosis(Struct, frozen=True):
     def hosts(self) -> Set[str]:
         """The hosts that are at fault."""
         return self.outgoing | self.incoming
+
+    def connects_to_none(self, source: str) -> bool:
+        """Return whether a member can connect to no other running one, even if only one other runs."""
+        targets = {link.target for link in self.failed if link.source == source}
+        return bool(targets) and targets == self.running - {source}
 
     @property
     def suspects(self) -> Set[str]:
@@ -102,7 +107,8 @@ class LinkWatch:
             self.diagnosis, self._running_since = LinkDiagnosis(), {}
             return
         observed, limits = recent_links(), voter_input.thresholds
-        running_at = last_connections(observed) | _blocked_here(voter_input)
+        running_at = _behind_own_firewall(voter_input) | last_connections(observed)
+        running_at |= _blocked_here(voter_input) | _followed(voter_input)
         self._running_since = {peer: self._running_since.get(peer, at) for peer, at in running_at.items()}
 
         def has_lasted(link: ObservedLink, target: str) -> bool:
@@ -113,7 +119,7 @@ class LinkWatch:
             DirectedLink(source, target)
             for source, links in observed.items()
             for target, link in links.items()
-            if link.cannot_connect and target in running_at and has_lasted(link, target)
+            if link.cannot_connect and target != source and target in running_at and has_lasted(link, target)
             if _has_ever_connected(source, links)
         }
         failed = {link for link in lasting if link.source in running_at}
@@ -129,15 +135,25 @@ class LinkWatch:
 def last_connections(observed: _Observed) -> dict[str, float]:
     """Return when any sidecar last connected to each member, which proves that its Raft port is open.
 
-    A member is left out if its own sidecar can't connect to it, because the fault is then not in a link.
+    A member is left out if its own sidecar finds the port closed, because the fault is then not in a link.
     """
     found: dict[str, float] = {}
+    closed = {peer for peer, links in observed.items() if _finds_own_port_closed(peer, links)}
     for links in observed.values():
         for target, link in links.items():
-            own = observed.get(target, {}).get(target)
-            if link.state is LinkState.CONNECTED and not (own and own.cannot_connect):
+            if link.state is LinkState.CONNECTED and target not in closed:
                 found[target] = max(link.at, found.get(target, link.at))
     return found
+
+
+def _finds_own_port_closed(source: str, links: Mapping[str, ObservedLink]) -> bool:
+    """Return whether a sidecar can't connect to its own node, although it is able to open connections.
+
+    A sidecar that can connect to no member shows nothing about its node. A rule for all outgoing connections
+    to the Raft port also covers the host's own one, unless it exempts the loopback device.
+    """
+    fails = source in links and links[source].cannot_connect
+    return fails and not (len(links) > 1 and all(link.cannot_connect for link in links.values()))
 
 
 def _any_link_fails(voter_input: VoterInput) -> bool:
@@ -154,6 +170,29 @@ def _blocked_here(voter_input: VoterInput) -> dict[str, float]:
     members = voter_input.members
     hidden = [peer for peer, member in members.items() if may_be_blocked_here(voter_input, member)]
     return dict.fromkeys([*hidden, voter_input.leader.id or ""] if hidden else (), voter_input.now)
+
+
+def _behind_own_firewall(voter_input: VoterInput) -> dict[str, float]:
+    """Return the members that answer their own sidecars, although those can't connect to their Raft ports.
+
+    A closed port refuses a connection, which is an answer of the host. Without any answer, a rule drops it.
+    """
+    limits, now, own = voter_input.thresholds, voter_input.now, voter_input.own
+    found = {
+        peer: contact.contact_at
+        for peer, received in voter_input.reports_within(limits.gone_after).items()
+        if (contact := received.members.get(peer)) and contact.unconnected is not None
+        if contact.host_at < received.at - limits.suspect_after < contact.contact_at
+    }
+    if own and voter_input.node_up and own.unconnected_for(limits, now) and not own.evidence.refusals:
+        found[own.server.id] = now
+    return found
+
+
+def _followed(voter_input: VoterInput) -> dict[str, float]:
+    """Return the leader if it counts as running because this node still follows it."""
+    members = voter_input.members.items()
+    return {peer: voter_input.now for peer, member in members if is_still_followed(voter_input, member)}
 
 
 def _has_ever_connected(source: str, links: Mapping[str, ObservedLink]) -> bool:

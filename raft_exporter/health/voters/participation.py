@@ -40,6 +40,20 @@ def sends_entries(voter_input: VoterInput, member: Member) -> bool:
     return is_silent_leader and own is not None and own.log_grew_after > since
 
 
+def is_still_followed(voter_input: VoterInput, member: Member) -> bool:
+    """Return whether the leader ``member`` still sends entries, long after the probes stopped connecting.
+
+    That shows that the leader runs, and that only the connections to it fail. The name of the leader alone
+    proves nothing, because a server can name a dead leader until its successor is active. So the log must
+    have grown after the time for an election (``no_leader_after``).
+    """
+    limits, own = voter_input.thresholds, voter_input.own
+    unconnected = member.unconnected_for(limits, voter_input.now)
+    if own is None or own is member or unconnected is None or voter_input.leader.id != member.server.id:
+        return False
+    return own.log_grew_after > voter_input.now - unconnected + limits.no_leader_after
+
+
 def any_log_changed(voter_input: VoterInput, since: float) -> bool:
     """Return whether any member's log has changed after the time ``since``.
 

@@ -32,6 +32,12 @@ def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
     assert sidecars["n2"].health.ledger.resolved["quorum_at_risk", ""].notified_at is not None
 
 
+def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_may_work():
+    page = survivor()["n2"].health.exported.series[LOST].problem
+    assert page.title == "Writes may be blocked. n1 and n3 are unreachable from n2. The quorum is lost."
+    assert "If the network is partitioned, the other side may still work." in page.text
+
+
 @pytest.mark.parametrize(
     ("lost", "needed", "text"),
     [(1, 1, ""), (2, 2, "All of them must return."), (4, 2, "2 of them must return.")],

@@ -127,7 +127,7 @@ def test_a_restart_is_no_problem(story):
             ("n3 is running", "stalled"),
         ),
         (
-            [leading(), probe("n2"), unreachable("n3"), reaches("n2", "n3")],
+            [status(leader="n2"), probe("n2"), unreachable("n3"), reaches("n2", "n3")],
             (16.0, "peer_unreachable n3"),
             ("n1 can't connect", "Raft port of n3"),
         ),

@@ -51,7 +51,7 @@ def test_the_diagnosis_has_the_fewest_faulty_hosts(running, failed, outgoing, in
 
 @pytest.mark.parametrize("result", [unreachable, refused])
 def test_a_host_that_cannot_connect_gets_one_ticket(result):
-    sidecars = blocked("n2", ways=["out"], result=result)
+    sidecars = blocked("n2", ways=["out"], result=result, size=5)
     assert sidecars.answers() == {("n1", True, "peer_unreachable n2")}
     assert notifications(sidecars, "n2") == [
         (
@@ -65,7 +65,8 @@ def test_a_host_that_cannot_connect_gets_one_ticket(result):
 
 def test_a_host_that_cannot_fetch_reports_either_blames_itself():
     sidecars = blocked("n2", ways=["out"], reports=True)
-    assert {each.key for each in sidecars["n1"].verdict().problems} == {("peer_unreachable", "n2")}
+    found = {(each.check.name, *each.members) for each in sidecars["n1"].verdict().problems}
+    assert found == {("quorum_at_risk", "n2"), ("peer_unreachable", "n2")}
 
 
 def test_the_link_that_recovers_last_opens_no_ticket_about_its_target():
@@ -87,7 +88,7 @@ def test_a_report_without_a_row_for_a_member_shows_no_failed_link():
     sidecars = Sidecars(writes=True)
     sidecars.rewrite = without_n2
     sidecars.block("n2", unreachable, ways=["out"])
-    assert sidecars.run(45).answers() == {("n1", True, "peer_unreachable n2")}
+    assert sidecars.run(45).answers() == {("n1", True, "quorum_at_risk", "peer_unreachable n2")}
 
 
 def test_only_the_host_that_cannot_connect_may_restart():

@@ -239,7 +239,8 @@ def test_one_follower_that_can_not_forward_is_a_ticket():
 def test_a_follower_that_can_open_no_connection_calls_no_other_member_down(result, size, ticket):
     sidecars = Sidecars(size)
     sidecars.block("n2", result, ways=["out"], reports=True)
-    assert {answer[2:] for answer in sidecars.run(40).answers()} == {(ticket,)}
+    pages = ("quorum_at_risk",) if size == 3 else ()
+    assert {answer[2:] for answer in sidecars.run(40).answers()} == {(*pages, ticket)}
     assert size == 5 or sidecars.released() <= {"n2"}
 
 
