@@ -482,7 +482,7 @@ def test_a_node_that_can_tell_again_has_had_no_leader_only_since_then():
 def test_a_refused_token_is_a_problem(story):
     text = "Vault refuses the token of the sidecar."
     story.sidecar = SidecarStatus(refused_token=text)
-    assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["token_refused n1"]
+    assert checks(story.run(80.0, replace(IDLE, commit_age=1.0), *ANSWERS)) == ["token_refused n1"]
     assert text in story.summaries()[0]
     story.sidecar = SidecarStatus()
     story.run(story.now + 2, IDLE, *ANSWERS)
