@@ -21,8 +21,9 @@ def states_now() -> Built:
     return panels.tiles(
         Words(
             "Members now",
-            "The worst state of each member that an informed sidecar detects. Survivor's view: each sidecar "
-            "that answers is cut off from the majority, so a lost member may still be running.",
+            "The worst state of each member that an informed sidecar detects. Not counted: it answers, but "
+            "the cluster can't rely on it. Survivor's view: each sidecar that answers is cut off from the "
+            "majority, so a lost member may still be running.",
             _NO_SIDECAR,
         ),
         Size(24, 3),

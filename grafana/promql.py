@@ -9,7 +9,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from grafana.states import ALL_ONLINE, LINK_NUMBERS, LOST_BY_SURVIVORS, NO_DATA, ROLE_NUMBERS, STATE_NUMBERS
+from grafana.states import (
+    ALL_ONLINE,
+    LINK_NUMBERS,
+    LOST_BY_SURVIVORS,
+    NO_DATA,
+    NOT_COUNTED,
+    ROLE_NUMBERS,
+    STATE_NUMBERS,
+)
 from raft_exporter.health.checks import CHECKS
 
 _CLUSTERS: Final = 'cluster=~"$cluster", namespace=~"$namespace"'
@@ -171,16 +179,28 @@ SIDECAR_NAMES: Final = named(f"group by (cluster, instance, reporter) ({_reporte
 # --- States and roles, as numbers of grafana.states --------------------------------------------------
 
 
+def _table(name: str, numbers: Mapping[str, int]) -> str:
+    """Return one series for each value of the label ``name``, with its number."""
+    rows = (f'label_replace(vector({number}),"{name}","{word}","","")' for word, number in numbers.items())
+    return f"({' or '.join(rows)})"
+
+
 def _numbered(metric: str, name: str, numbers: Mapping[str, int]) -> str:
     """Return the number of the label value whose series is 1."""
-    table = " or ".join(label(f"vector({number})", name, word) for word, number in numbers.items())
-    return f"({of(metric)} == 1) * on ({name}) group_left () ({table})"
+    return f"({of(metric)} == 1) * on ({name}) group_left () {_table(name, numbers)}"
 
 
 MEMBERS: Final = f"group by (cluster, peer) ({_INFO} or on (cluster) {_seen(_INFO)})"
 """The members that any sidecar lists. If none answers: those of the last hour."""
-STATE_BY_SIDECAR: Final = _numbered("raft_peer_judged_state", "state", STATE_NUMBERS)
-"""The state of each member that each sidecar detects."""
+_STATES: Final = _table("state", {word: number for word, number in STATE_NUMBERS.items() if number})
+STATE_BY_SIDECAR: Final = (
+    f"({of('raft_peer_judged_state')} * on (state) group_left () {_STATES} "
+    f"or {NOT_COUNTED} * {of('raft_peer_not_counted')})"
+)
+"""Several series for each member and sidecar. The highest value is the state, or ``NOT_COUNTED``.
+
+All other states have the value 0, which is also the number of ``unknown``.
+"""
 _REACHED: Final = f"max by (cluster, peer) ({of('raft_peer_judged_state', where('state', 'online'))})"
 STATE_FOR_SURVIVORS: Final = f"({LOST_BY_SURVIVORS} - {_REACHED} and on (cluster) {_ALL_ALONE})"
 STATE: Final = f"(max by (cluster, peer) {informed(STATE_BY_SIDECAR)} or {STATE_FOR_SURVIVORS})"

@@ -34,6 +34,8 @@ STATE_NUMBERS: Final[dict[str, int]] = {
     "offline": 6,
 }
 """If the sidecars detect different states, the highest number is shown."""
+NOT_COUNTED: Final = 1.5
+"""Replaces the state of a voter that is online, but does not count for the failure tolerance."""
 LINK_NUMBERS: Final[dict[str, int]] = {
     "unknown": 0,
     "connected": 1,
@@ -78,10 +80,10 @@ def _by_number(numbers: Mapping[str, float | str], colours: dict[str, str]) -> l
 
 def states() -> list[ValueMapping]:
     """Show the number of a member state as text."""
-    words = STATE_NUMBERS | {"no data": NO_DATA}
+    words = {**STATE_NUMBERS, "no data": NO_DATA, "not counted": NOT_COUNTED}
     no_data = ValueMappingResult(text="no data", color=palette.STATES["no data"], index=len(words))
     return [
-        *_by_number(words, palette.STATES),
+        *_by_number(words, palette.STATES | {"not counted": palette.IN_DANGER}),
         SpecialValueMap(
             options=DashboardSpecialValueMapOptions(match=SpecialValueMatch.NA_N, result=no_data)
         ),

@@ -57,6 +57,7 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_peer_info",
     "raft_peer_name",
     "raft_peer_abandoned",
+    "raft_peer_not_counted",
     "raft_peer_state",
     "raft_peer_judged_state",
     "raft_peer_judged_state_age_seconds",

@@ -601,6 +601,8 @@ class WriteProbeState(Struct, frozen=True):
     """
     took: float | None = None
     """The seconds that the last probe which worked has needed. None if that is unknown."""
+    late: float | None = None
+    """The seconds of the last probe, if it has succeeded so late that it counts as failed. Otherwise None."""
 
     @property
     def has_failed(self) -> bool:

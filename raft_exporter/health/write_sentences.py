@@ -27,6 +27,7 @@ class WriteEffect(StrEnum):
     UNKNOWN = "It is unknown whether writes work."
     OFTEN_BLOCKED = "Writes fail or hang much of the time."
     UNSTEADY = "Writes keep slowing down or stopping."
+    TOO_SLOW = "Writes succeed, but take over 5 s."
     SLOW = "Writes are slow."
     MAY_STOP = "Writes work, but may stop."
     ONE_SERVER_FAILS = "Writes to one server fail."

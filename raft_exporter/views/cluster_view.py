@@ -194,6 +194,11 @@ class MemberView(Struct, frozen=True):
     """Whether the server is known not to have finished starting."""
 
     @property
+    def is_not_counted(self) -> bool:
+        """Whether the voter is online, but known not to count for the failure tolerance. No view is green."""
+        return self.judged_state is State.ONLINE and self.standing in {Standing.AT_RISK, Standing.LOST}
+
+    @property
     def is_unlisted(self) -> bool:
         """Whether the voter runs, but its own Raft configuration does not list it."""
         return self.cause == UNLISTED.why

@@ -446,14 +446,19 @@ def _how_to_find_sidecar(member: Member) -> str:
 
 
 def _different_members(state: ClusterState, reporter: str, now: float) -> set[str]:
-    """Return the members that are only in our Raft configuration, or only in the reporter's."""
+    """Return the members that are only in our Raft configuration, or only in the reporter's.
+
+    That leaves out this node if the cluster has removed it, because the line "node" says so.
+    """
     received = state.reports.credible(state.thresholds, now).get(reporter)
     if received is None or received.report.configuration is None or state.configuration is None:
         return set()
     names = state.names()
     ours = {server.id for server in state.configuration.servers}
     theirs = {server.id for server in received.report.configuration.servers}
-    return {names.get(peer, peer) for peer in ours ^ theirs}
+    return {
+        names.get(peer, peer) for peer in ours ^ theirs if not (state.was_removed and peer == state.node.id)
+    }
 
 
 def _raft_port(
@@ -484,8 +489,7 @@ def _raft_port(
 def _starting(state: ClusterState, peer: str, now: float) -> Check | None:
     if not state.is_starting(peer, now):
         return None
-    hint = "wait while the start makes progress: a restart begins it again"
-    return Check(f"Raft port of {state.name_of(peer)}", False, "open, but the server is still starting", hint)
+    return Check(f"Raft port of {state.name_of(peer)}", False, "open, but the server is still starting")
 
 
 def _blocked_port(state: ClusterState, peer: str, links: LinkDiagnosis) -> Check:

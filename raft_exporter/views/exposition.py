@@ -132,7 +132,7 @@ class Exposition:
         verdict = self._health.recent_verdict(self._state, now)
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
         cluster = self._cluster(verdict, now, small)
-        members = self._member_metrics.collect(now, self._wall(), small=small)
+        members = self._member_metrics.collect(verdict, now, self._wall(), small=small)
         for metric, samples in chain(cluster, self._writes(small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
         yield from self._exporter(small, url.startswith("https:"))

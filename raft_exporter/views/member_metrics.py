@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Final, TypeAlias
 
-from msgspec.structs import asdict
+from msgspec.structs import asdict, replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, Role
 from raft_exporter.cluster.histogram import BOUNDS
@@ -16,6 +16,7 @@ from raft_exporter.cluster.override import FORCED, IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import MemberView, member_view
 from raft_exporter.views.metrics import Metric
@@ -42,7 +43,7 @@ class MemberMetrics:
         self._state, self._health = state, health
         self._heartbeats, self._heartbeats_at = 0, NEVER
 
-    def collect(self, now: float, wall: float, *, small: bool) -> Iterator[Family]:
+    def collect(self, verdict: Verdict, now: float, wall: float, *, small: bool) -> Iterator[Family]:
         """Yield the members' metrics.
 
         ``now`` is the time of the cluster state's clock, ``wall`` the Unix time.
@@ -59,6 +60,8 @@ class MemberMetrics:
             _add_counters(rows, member, small=small, led_lately=led_lately)
             if view.name and peer in named:
                 rows[metrics.PEER_NAME].append(((peer, view.name), 1))
+            if (voter := verdict.voters.get(peer)) and replace(view, standing=voter.standing).is_not_counted:
+                rows[metrics.PEER_NOT_COUNTED].append(((peer,), 1))
             if peer in autopilot:
                 rows[metrics.PEER_AUTOPILOT_HEALTHY].append(((peer,), autopilot[peer]))
             if (link := links[peer].state if peer in links else _UNOBSERVED) is not LinkState.CONNECTED:

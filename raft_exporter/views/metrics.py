@@ -359,6 +359,13 @@ PEER_ABANDONED: Final = Metric(
     "data. The other members have no series.",
     ("peer",),
 )
+PEER_NOT_COUNTED: Final = Metric(
+    "raft_peer_not_counted",
+    _G,
+    "1 if this voter is online, but does not count for the failure tolerance, as with a full disk. The other "
+    "members have no series.",
+    ("peer",),
+)
 PEER_STATE: Final = Metric(
     "raft_peer_state",
     _G,

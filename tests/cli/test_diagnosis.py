@@ -592,3 +592,15 @@ def test_the_log_shows_a_server_that_its_own_configuration_lacks(doctor, later, 
     refusal = "[WARN]  storage.raft: not part of stable configuration, aborting election"
     lines = doctor(*RECOVERY, refusal, *later, health=replace(outage(120.0), has_leader=has_leader))
     assert any("is not in its own Raft configuration" in line for line in lines) is is_named
+
+
+@pytest.mark.parametrize("works", [False, True])
+def test_the_process_is_measured_only_during_a_problem(doctor, monkeypatch, works):
+    monkeypatch.setattr("raft_exporter.cli.diagnosis.evidence.process_lines", lambda *_, **__: ["A figure."])
+    assert ("A figure." in doctor("[INFO] fine", works=works)) is not works
+
+
+def test_in_a_pod_it_says_what_it_can_not_see(doctor, monkeypatch):
+    for module in ("doctor", "diagnosis.context"):
+        monkeypatch.setattr(f"raft_exporter.cli.{module}.pod_namespace", lambda: "vault")
+    assert any("container_cpu_cfs_throttled_periods_total" in line for line in doctor())

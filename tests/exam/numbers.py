@@ -36,6 +36,7 @@ NOT_COMPARED = {
         "raft_peer_abandoned",
         "raft_peer_flapping",
         "raft_peer_link_state",
+        "raft_peer_not_counted",
         "raft_peer_transitions_total",
     ),
     "The steps that measure an outage compare it with the writer.": ("raft_cluster_writes_blocked",),

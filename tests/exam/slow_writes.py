@@ -54,12 +54,15 @@ def leaders_disk(exam):
 
 def followers_disks(exam):
     disks = together(*(slow_disk(each, 0.25) for each in exam.cluster.followers()))
-    _expect_ticket(exam, "the disks of all followers are slow", disks, "are slow to store entries")
+    # A Vault standby offers no metrics, so only the leader's wait is known there.
+    place = "are slow to store entries|waits long for its followers"
+    _expect_ticket(exam, "the disks of all followers are slow", disks, place)
 
 
 def all_disks(exam):
     disks = together(*(slow_disk(each, 0.17) for each in exam.cluster.servers))
-    _expect_ticket(exam, "all disks are slow", disks, "The disks of the leader and its followers are slow")
+    place = "The disks of the leader and its followers are slow|stores entries slowly, and waits"
+    _expect_ticket(exam, "all disks are slow", disks, place)
 
 
 def network(exam):

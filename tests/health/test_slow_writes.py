@@ -199,11 +199,13 @@ def measuring(store, *, round_trip=0.001, busy=0.1):
     ]
 
 
-def appending(store, append):
-    return [*measuring(store), Timed(Timer.APPEND, 1, append)]
+def appending(store, append, **more):
+    return [*measuring(store, **more), Timed(Timer.APPEND, 1, append)]
 
 
 FOLLOWERS = "The followers are slow to store entries."
+WAITS = "The leader n1 waits long for its followers."
+STORES_AND_WAITS = "The leader n1 stores entries slowly, and waits for its followers."
 NETWORK, NEAR = "The network between the leader n1 and its followers is slow.", measuring(None)
 QUICK, SLOW, FAR = measuring(0.004), measuring(0.3), measuring(0.004, round_trip=0.6)
 
@@ -219,9 +221,14 @@ QUICK, SLOW, FAR = measuring(0.004), measuring(0.3), measuring(0.004, round_trip
         ([measuring(0.004, busy=0.9), *[QUICK] * 4], "The leader n1 is overloaded.", "busy for 90 %"),
         ([measuring(0.3, busy=0.9), *[QUICK] * 4], "The leader n1 has a slow disk.", "300 ms"),
         # Only the leader has metrics, as on Vault.
-        ([appending(0.3, 0.01), *[NEAR] * 4], "The leader n1 has a slow disk.", "and 8 ms on n2, n3"),
-        ([appending(0.3, 0.3), *[NEAR] * 4], "The disks of the leader and its followers are slow.", "300 ms"),
-        ([appending(0.004, 0.3), *[NEAR] * 4], FOLLOWERS, "300 ms on n2, n3, n4 and n5."),
+        (
+            [appending(0.3, 0.01), *[NEAR] * 4],
+            "The leader n1 has a slow disk.",
+            "waits 8 ms for its followers",
+        ),
+        ([appending(0.3, 0.3), *[NEAR] * 4], STORES_AND_WAITS, "300 ms on the leader. The leader waits"),
+        ([appending(0.004, 0.3), *[NEAR] * 4], WAITS, "4 ms on the leader. The leader waits 300 ms"),
+        ([appending(0.004, 0.3, busy=0.84), *[NEAR] * 4], "The leader n1 is overloaded.", "busy for 84 %"),
         ([appending(0.004, 1.2), *[measuring(None, round_trip=0.6)] * 4], NETWORK, "600 ms"),
         # A busy thread may wait for a disk whose time is unknown.
         ([measuring(None, busy=0.9), *[QUICK] * 4], "", "1.5 s. Writes"),
@@ -238,6 +245,17 @@ def test_the_ticket_says_where_the_time_goes(evidence, place, figures):
     for node in "n1", "n2":
         assert ticket(sidecars, node).title == f"Writes are slow. {place}".strip()
         assert figures in ticket(sidecars, node).text
+
+
+def test_the_page_about_writes_that_succeed_too_late_has_the_latency_and_the_place():
+    sidecars = ProbingSidecars()
+    sidecars.evidence, sidecars.write_takes = {node: measuring(1.0) for node in sidecars.stories}, 7.0
+    (page,) = sidecars.run(50)["n2"].verdict().notifications
+    assert page.title == "Writes succeed, but take over 5 s. The leader is n1."
+    assert page.text == "A write takes 7 s. The disks of the leader and its followers are slow."
+    assert not sidecars.released()
+    (page,) = sidecars.all_probes(None).run(30)["n2"].verdict().notifications
+    assert page.title.startswith("Writes are blocked.")
 
 
 @pytest.mark.usefixtures("sooner")

@@ -12,6 +12,7 @@ pytestmark = pytest.mark.lab
 
 PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raft_peer_")} - {
     "raft_peer_abandoned",
+    "raft_peer_not_counted",
     "raft_peer_autopilot_healthy",
     "raft_peer_link_state",
     "raft_peer_name",

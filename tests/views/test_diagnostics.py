@@ -18,6 +18,7 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     Sign,
 )
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import needs
 from raft_exporter.health.checks.causes import BY_SIGN
 from raft_exporter.health.checks.leader import LEADER_STALLED, NO_LEADER
@@ -450,3 +451,13 @@ def test_a_server_whose_port_is_only_blocked_is_not_called_hung(links, hint):
     found = checkup(story.table, around(links=story.health.findings.links.diagnosis), story.now).checks
     text = "10.0.0.2:7000 is open, but this host can't connect to it"
     assert Check("Raft port of n2", False, text, hint) in found
+
+
+def test_metrics_without_those_of_raft_name_the_build_and_not_statsd():
+    missing = {needs.MAIN_LOOPS: [LEADER_STALLED]}
+    advice = needs.with_access(profile_of("consul"), has_telemetry=False) | needs.WITHOUT_RAFT_METRICS
+    found = checks(table("n1"), kind="consul", advice=advice, missing_sources=missing)
+    assert all(
+        "filter" in found[name].hint and "build" in found[name].hint for name in ("telemetry", "can't see")
+    )
+    assert not any("statsd" in each.hint for each in found.values())

@@ -55,6 +55,7 @@ from raft_exporter.views.metrics import (
     METRICS,
     MetricType,
 )
+from tests.health.sidecars import Sidecars
 from tests.views.states import empty
 
 DOCS = Path(__file__).parents[2] / "docs"
@@ -81,7 +82,7 @@ class Scrape:
     """One scrape. ``value`` returns one sample."""
 
     def __init__(
-        self, table: ClusterState, now: float = NOW, reloads: Callable[[], Reloads] | None = None
+        self, table: ClusterState, now: float = NOW, reloads: Callable[[], Reloads] | None = None, **more
     ) -> None:
         ticks = iter((1.0, 1.25))
         exposition = Exposition(
@@ -92,6 +93,7 @@ class Scrape:
             lag=lambda: 0.5,
             store_errors=lambda: 3,
             reloads=reloads,
+            **more,
         )
         self.text = exposition.text()
         families = text_string_to_metric_families(self.text)
@@ -408,6 +410,7 @@ def test_unknown_values_are_nan() -> None:
 ONLY_WHEN_USED: Final = {
     "raft_cluster_check_cause",
     "raft_peer_abandoned",
+    "raft_peer_not_counted",
     "raft_peer_autopilot_healthy",
     "raft_peer_name",
     "raft_cluster_check_active",
@@ -489,3 +492,13 @@ def test_a_member_with_a_generated_id_has_its_short_name():
     table.take(Configuration((Server(peer, address),)), 0.0)
     scrape = Scrape(table, now=0.0)
     assert scrape.value("raft_peer_info", peer=peer, name="vault-2", address=address, suffrage="voter") == 1
+
+
+def test_only_an_online_voter_that_does_not_count_has_that_series():
+    sidecars = Sidecars(5, writes=True).configure("n2", free_disk=0)
+    sidecars.dead.add("n3")
+    story = sidecars.run(10)["n1"]
+    text = Scrape(story.table, story.now, health=story.health).text
+    assert re.findall(r"^raft_peer_not_counted.*", text, re.MULTILINE) == [
+        'raft_peer_not_counted{peer="n2"} 1'
+    ]

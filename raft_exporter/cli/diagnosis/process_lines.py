@@ -148,4 +148,4 @@ def _name(group: PurePath) -> str:
 def _size(count: float) -> str:
     if count >= 1024 * _MIB:
         return f"{count / 1024 / _MIB:.1f} GiB"
-    return f"{count / _MIB:.0f} MiB" if count >= 10 * _MIB else f"{count / 1024:.0f} KiB"
+    return f"{count / _MIB:.0f} MiB" if count >= 2 * _MIB else f"{count / 1024:.0f} KiB"

@@ -25,9 +25,10 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_commits, has_status
+from raft_exporter.health.checks.slow_writes import too_slow
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
-from raft_exporter.health.write_sentences import WriteEffect
+from raft_exporter.health.write_sentences import WriteEffect, joined
 
 _STUCK: Final = 30.0
 """Seconds without progress after which the leader's state machine counts as hung.
@@ -65,12 +66,12 @@ NO_ELECTION_OR_AUDIT: Final = Cause(
 )
 SHORT_LIVED: Final = Cause(
     "short_lived",
-    f"{_SEE_LOGS} If they show no panic or OOM kill, check CPU, disks and network.",
+    f"{_SEE_LOGS} Then check for overload, and check the disks and the network.",
     "New leaders last only seconds.",
 )
 RECURRING: Final = Cause(
     "recurring",
-    f"{_SEE_LOGS} Check the servers for a lack of memory or CPU, and for slow disks. A restart rarely helps.",
+    f"{_SEE_LOGS} Check the servers for overload, low memory and slow disks. A restart rarely helps.",
     "The leader keeps pausing or changing.",
     # Writes work between two interruptions, so this cause does not prove that they are blocked. The verdict
     # decides that at each moment.
@@ -223,13 +224,13 @@ LEADER_STALLED: Final = HealthCheck(
 _AUDIT: Final = Cause(
     "audit",
     "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
-    f"after a restart. If you can't repair it quickly, stop the server with kill -9 {IF_SAFE}, so "
-    "that another one takes over.",
+    "after a restart. Also check for overload. If you can't repair it quickly, stop the server with kill -9 "
+    f"{IF_SAFE}, so that another one takes over.",
 )
 _API_DOWN: Final = Cause(
     "api_down",
-    "On {member}, check for a hung disk, a firewall rule for the API port, and too many open files. If you "
-    f"can't repair it quickly, restart the server {IF_SAFE}. A hung one needs kill -9.",
+    "On {member}, check for overload, a hung disk, a firewall at the API port, and too many open files. "
+    f"If you can't repair it quickly, restart the server {IF_SAFE}. A hung one needs kill -9.",
     "The API of the leader {member} is not responding.",
     # Writes through the other servers still work, because they are not forwarded to the API port.
     blocks_writes=False,
@@ -237,8 +238,8 @@ _API_DOWN: Final = Cause(
 )
 _NO_COMMITS: Final = Cause(
     "no_commits",
-    "Check the followers' disks with df and iostat -x 1, then the disk of {member}. A commit needs most "
-    "voters to store the entry.",
+    "Check the followers' disks with df and iostat -x 1, then {member} for a slow disk or overload. A commit "
+    "needs most voters to store the entry.",
     "The leader {member} can't commit entries.",
     # The leader need not restart first, because the followers can be the cause.
     restart_helps=False,
@@ -251,7 +252,17 @@ PROBES_FAIL: Final = Cause(
     effect=WriteEffect.BLOCKED,
     restart_helps=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
-SYMPTOMS: Final = (_AUDIT, _API_DOWN, _NO_COMMITS, PROBES_FAIL)
+_TOO_SLOW: Final = Cause(
+    "too_slow",
+    "Run raft-exporter doctor on {member} and on a follower: it shows overload, a slow disk, and limits on "
+    "CPU and memory. Do not restart a server without knowing the cause.",
+    "The leader is {member}.",
+    effect=WriteEffect.TOO_SLOW,
+    restart_helps=False,
+)
+OF_PROBES: Final = (PROBES_FAIL, _TOO_SLOW)
+"""The causes of ``leader_unresponsive`` that only the write probes show."""
+SYMPTOMS: Final = (_AUDIT, _API_DOWN, _NO_COMMITS, *OF_PROBES)
 """The causes of ``leader_unresponsive`` that say how the leader fails, and only guess why."""
 _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, restart_helps=False)  # existing connections still carry writes
@@ -279,7 +290,15 @@ def _leader_unresponsive(inputs: CheckInput) -> Iterator[Finding]:
         connections.not_forwarded(inputs),
         _probes_fail(inputs),
     )
-    return islice(chain(*findings), 1)
+    return (_with_latency(inputs, finding) for finding in islice(chain(*findings), 1))
+
+
+def _with_latency(inputs: CheckInput, finding: Finding) -> Finding:
+    """Return the finding with the latency and the slow place, if writes succeed but take over 5 s."""
+    late = inputs.writes.probes.late
+    return (
+        finding if late is None else finding._replace(detail=joined(finding.detail, too_slow(inputs, late)))
+    )
 
 
 def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
@@ -292,7 +311,8 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
     """
     since, leader = inputs.writes.probes.failing_since, inputs.leader.id
     if leader is not None and leader in inputs.state.members and is_no_failover(inputs, since):
-        yield Finding(peer=leader, since=since, raise_after=0.0, cause=PROBES_FAIL)
+        cause = PROBES_FAIL if inputs.writes.probes.late is None else _TOO_SLOW
+        yield Finding(peer=leader, since=since, raise_after=0.0, cause=cause)
 
 
 def is_no_failover(inputs: CheckInput, since: float | None) -> bool:
@@ -359,7 +379,7 @@ def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
     Which evidence that is depends on the cause of the earlier ``finding``.
     """
     node = inputs.state.node
-    if finding.cause is PROBES_FAIL:
+    if finding.cause in OF_PROBES:
         return inputs.writes.probes.work or not inputs.writes.probes.is_on
     if finding.cause is _NO_COMMITS:
         return has_commits(inputs, finding)
@@ -397,7 +417,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         connections.NOT_FORWARDED,
         connections.NOT_IN_GOSSIP,
         _NO_COMMITS,
-        PROBES_FAIL,
+        *OF_PROBES,
         *_REFUSES_CLIENTS.values(),
     ),
     detection=CheckDetection(

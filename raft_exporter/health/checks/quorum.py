@@ -133,7 +133,6 @@ SHORT_STEPS: Final[dict[Cause | None, str]] = {
 _UNTIL: Final = {
     causes.REPLACED: "Do not restart {others} until that is done.",
     causes.REMOVED: "Do not restart {others}.",
-    causes.STARTING: "Keep {others} running.",
     causes.SNAPSHOT_LOOP: "Do not restart {others} during the transfers.",
 } | dict.fromkeys(
     (causes.BEHIND, causes.LOG_UNKNOWN, causes.RETURNING),

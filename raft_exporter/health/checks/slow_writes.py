@@ -24,7 +24,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import COMMIT_TIMES, LEADERS_REPORT, has_timers
 from raft_exporter.health.history.slow_writes import SLOW_FOR
 from raft_exporter.health.inputs.durations import briefly
-from raft_exporter.health.write_sentences import WriteEffect
+from raft_exporter.health.write_sentences import WriteEffect, joined
 
 _OF_DISK: Final = 0.1
 """The share of a write's latency from which a disk explains it.
@@ -61,9 +61,21 @@ ALL_DISKS: Final = Cause(
     "write more than usual. A restart or a new leader will not help.",
     "The disks of the leader and its followers are slow.",
 )
+_LOOK_AT_ALL: Final = (
+    "Run raft-exporter doctor on {member} and on the followers: it shows overload, a CPU limit or a slow "
+    "disk. If it shows nothing, check the bandwidth between them."
+)
+WAITS: Final = Cause("waits_for_followers", _LOOK_AT_ALL, "The leader {member} waits long for its followers.")
+"""The cause if only the leader has metrics. A leader that lacks CPU time measures the same wait."""
+STORES_AND_WAITS: Final = Cause(
+    "stores_and_waits",
+    _LOOK_AT_ALL,
+    "The leader {member} stores entries slowly, and waits for its followers.",
+)
 BUSY_LEADER: Final = Cause(
     "busy_leader",
-    "Run top on {member}, and find out which clients write more than usual. Limit them, or add CPU.",
+    "Run raft-exporter doctor on {member}: it shows a CPU limit, and the most frequent request. Limit the "
+    "clients that write more than usual, or add CPU.",
     "The leader {member} is overloaded.",
 )
 NETWORK: Final = Cause(
@@ -72,6 +84,14 @@ NETWORK: Final = Cause(
     "leader's link is slow, transfer leadership.",
     "The network between the leader {member} and its followers is slow.",
 )
+_BY_PLACE: Final = {
+    (True, False, False): LEADERS_DISK,
+    (False, True, False): FOLLOWERS_DISKS,
+    (True, True, False): ALL_DISKS,
+    (False, False, True): WAITS,
+    (True, False, True): STORES_AND_WAITS,
+}
+"""The cause, by whether the leader stores slowly, the followers do, and the leader waits long for them."""
 UNSTEADY: Final = Cause(
     "unsteady",
     "Run raft-exporter doctor on the leader while writes are slow. Look for a periodic job, a throttled "
@@ -115,6 +135,14 @@ def _probed_latency(inputs: CheckInput) -> str:
     return f"A write takes {briefly(latency)}{usually}."
 
 
+def too_slow(inputs: CheckInput, latency: float) -> str:
+    """Return sentences for a page: how long a write takes, and the slow place if that is known."""
+    usual, place = inputs.trends.slow_writes.usual, _slow_place(inputs, latency)
+    usually = "" if usual is None else f", usually {briefly(usual)}"
+    where = inputs.about(*place.members).text(place.cause.summary) if place.cause else ""
+    return joined(f"A write takes {briefly(latency)}{usually}.", where)
+
+
 def _explained(inputs: CheckInput, latency: float | None, measured: str) -> Finding:
     """Return a finding with the sentence ``measured``, and with the place that explains the ``latency``."""
     place = _slow_place(inputs, latency) if latency else Finding()
@@ -134,20 +162,26 @@ def _slow_place(inputs: CheckInput, latency: float) -> Finding:
     own = times.pop(leader, StepTimes())
     round_trip, _ = _deciding(inputs, {peer: each.to_leader for peer, each in times.items()})
     store, slow_followers = _deciding(inputs, {peer: each.store for peer, each in times.items()})
+    wait = None
     if store is None and own.append is not None and round_trip is not None:
         # In some systems, only the leader offers metrics. It measures how long it waits for the followers.
-        store, slow_followers = max(own.append - _ROUND_TRIPS * round_trip, 0.0), sorted(times)
-    at_leader, at_followers = (each is not None and each >= _OF_DISK * latency for each in (own.store, store))
-    if at_leader or at_followers:
-        cause = FOLLOWERS_DISKS if not at_leader else ALL_DISKS if at_followers else LEADERS_DISK
+        wait = max(own.append - _ROUND_TRIPS * round_trip, 0.0)
+    at_leader, at_followers, waits = (
+        (each or 0.0) >= _OF_DISK * latency for each in (own.store, store, wait)
+    )
+    is_busy = own.store is not None and (own.busy or 0.0) >= _BUSY
+    if cause := _BY_PLACE.get((at_leader, at_followers, waits and (at_leader or not is_busy))):
         places = {"the leader": own.store, inputs.state.names_of(slow_followers): store}
-        known = (f"{briefly(time)} on {place}" for place, time in places.items() if time is not None)
-        detail = f"Storing an entry takes {', and '.join(known)}."
+        known = ", and ".join(
+            f"{briefly(time)} on {name}" for name, time in places.items() if time is not None
+        )
+        waited = "" if wait is None else f"The leader waits {briefly(wait)} for its followers."
+        detail = joined(known and f"Storing an entry takes {known}.", waited)
         return Finding(cause=cause, members=(leader,), detail=detail)
     if round_trip is not None and round_trip >= _OF_NETWORK * latency:
         return Finding(cause=NETWORK, members=(leader,), detail=f"A round trip takes {briefly(round_trip)}.")
-    if own.store is not None and own.busy is not None and own.busy >= _BUSY:
-        detail = f"Raft is busy for {own.busy * 100:.0f} % of the time."
+    if is_busy:
+        detail = f"Raft is busy for {(own.busy or 0.0) * 100:.0f} % of the time."
         return Finding(cause=BUSY_LEADER, members=(leader,), detail=detail)
     return Finding()
 
@@ -192,10 +226,10 @@ COMMIT_SLOW: Final = HealthCheck(
     summary="",
     stated_effect=WriteEffect.SLOW,
     solved="Writes were slow.",
-    step="Run raft-exporter doctor on the leader: it shows the load of the host, and the server log. Then "
+    step="Run raft-exporter doctor on the leader: it shows overload, limits and the server log. Then "
     "compare the disks of the leader and its followers with iostat -x 1.",
     condition=_commit_slow,
-    causes=(LEADERS_DISK, FOLLOWERS_DISKS, ALL_DISKS, NETWORK, BUSY_LEADER, UNSTEADY),
+    causes=(*_BY_PLACE.values(), NETWORK, BUSY_LEADER, UNSTEADY),
     detection=CheckDetection(
         one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=_can_tell, of_leader=True, warm_up=SLOW_FOR + 5
     ),

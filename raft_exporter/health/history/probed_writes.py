@@ -59,6 +59,8 @@ class ProbedWrites(Struct, frozen=True):
     """The seconds that a write takes through the median voter. None if no probe has measured that."""
     are_slow: bool = False
     """Writes are slow for the whole cluster, and not only through one server or a distant follower."""
+    late: float | None = None
+    """The median seconds of the failing probes, if most of them do succeed, but after more than 5 s."""
 
     @property
     def fail(self) -> bool:
@@ -143,6 +145,7 @@ def counted(
     is_suspected = bool(unexplained and silent) and not working and failing_since is None
     successes = [(probe.worked_at or probe.since, probe.state.took or 0.0) for probe in working]
     timed = [(probe.latency, probe.leads) for probe in (*working, *troubled) if probe.latency is not None]
+    late = sorted(probe.state.late for probe in failing if probe.state.late)
     return ProbedWrites(
         is_on=True,
         can_tell=bool(working or troubled),
@@ -156,6 +159,7 @@ def counted(
         proven_at=_proven_at(working, voters),
         latency=_median(timed) if timed else None,
         are_slow=bool(timed) and _are_slow(timed),
+        late=late[len(late) // 2] if 2 * len(late) > len(failing) else None,
     )
 
 

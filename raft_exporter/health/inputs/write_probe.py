@@ -50,6 +50,8 @@ class WriteProbeLog:
         """Whether a running, unsealed server has received the last probe."""
         self._took: float | None = None
         """The seconds that the last probe which worked has needed."""
+        self._late: float | None = None
+        """The seconds of the last probe, if it has succeeded after more than ``FAILED_AFTER``."""
 
     def sent(self, now: float) -> None:
         """Record the start of a probe."""
@@ -75,8 +77,9 @@ class WriteProbeLog:
         sent_at = now if self._sent_at is None else self._sent_at
         if self.is_refused(now) or (is_received and not self._is_received):
             self._failing_since = None
+        self._late = None
         if result is WriteResult.WORKED and now - sent_at > FAILED_AFTER and not shares_key:
-            result = WriteResult.FAILED
+            result, self._late = WriteResult.FAILED, now - sent_at
         self._result, self._sent_at, self._is_received = result, None, is_received
         if result is WriteResult.WORKED:
             if self._working_since is None or now - sent_at >= SLOW_AFTER:
@@ -112,7 +115,10 @@ class WriteProbeLog:
         state = partial(WriteProbeState, worked=worked, took=self._took)
         waited = 0.0 if self._sent_at is None else now - self._sent_at
         if self._result is WriteResult.FAILED and self._failing_since is not None:
-            return state(WriteResult.FAILED, now - self._failing_since, is_received=self._is_received)
+            # If the next probe waits twice as long, writes may have stopped altogether.
+            late = self._late if self._late and waited < 2 * self._late else None
+            lasted = now - self._failing_since
+            return state(WriteResult.FAILED, lasted, is_received=self._is_received, late=late)
         if waited >= SLOW_AFTER:
             return state(WriteResult.FAILED, waited, is_only_slow=waited < FAILED_AFTER)
         if self._working_since is not None:

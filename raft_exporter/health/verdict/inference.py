@@ -14,7 +14,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.leadership import may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, PROBES_FAIL, RECURRING, SHORT_LIVED
+from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, OF_PROBES, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, unheard_main_loops
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
@@ -186,7 +186,7 @@ def _work(
 ) -> bool | None:
     """Return whether writes work. Both True and False need proof. Without proof, the result is None."""
     firing = (problem for problem in problems if problem.phase is Phase.FIRING)
-    if any(problem.blocks_writes and problem.cause is not PROBES_FAIL for problem in firing):
+    if any(problem.blocks_writes and problem.cause not in OF_PROBES for problem in firing):
         return False
     is_doubted = any(problem.check.affects_writes and problem.cause is not RECURRING for problem in problems)
     if quorum is None or not has_leader or is_doubted:

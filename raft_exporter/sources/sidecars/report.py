@@ -195,7 +195,13 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
 
 
 class _WriteProbe(
-    Struct, rename={"lasted": "lasted_seconds", "worked": "worked_seconds", "took": "took_seconds"}
+    Struct,
+    rename={
+        "lasted": "lasted_seconds",
+        "worked": "worked_seconds",
+        "took": "took_seconds",
+        "late": "late_seconds",
+    },
 ):
     # The fields must have the same names as in WriteProbeState, because the two are converted by name.
     result: WriteResult
@@ -204,6 +210,7 @@ class _WriteProbe(
     is_only_slow: bool = False
     is_received: bool = True
     took: _Age | None = None
+    late: _Age | None = None
 
 
 class _StepTimes(

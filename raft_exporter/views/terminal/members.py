@@ -59,7 +59,9 @@ def short_table(view: ClusterView, width: int) -> Table:
     """
     # Show no lag if this node is isolated, because it does not know the cluster's latest log index.
     last = None if view.node.isolated else _last_index(view)
-    members = sorted(view.members, key=lambda member: member.state is State.ONLINE)
+    members = sorted(
+        view.members, key=lambda member: member.state is State.ONLINE and not member.is_not_counted
+    )
     rows = [_short_row(member, last) for member in members]
     widths = {title: _width(title, rows) for title in _SHORT}
     widths["address"] = min(widths["address"], _ADDRESS)
@@ -90,11 +92,16 @@ def _width(column: str, rows: list[dict[str, Text]]) -> int:
     return max(map(cell_len, [column, *(row[column].plain for row in rows)]))
 
 
+def _state(member: MemberView) -> Text:
+    is_doubtful = member.state is State.ONLINE and member.is_not_counted
+    return Text(member.state, "yellow" if is_doubtful else COLOURS[member.state])
+
+
 def _short_row(member: MemberView, last: int | None) -> dict[str, Text]:
     lag = None if last is None or member.last_log_index is None else max(last - member.last_log_index, 0)
     is_lost = member.judged_state is State.OFFLINE or member.reason is Reason.ISOLATED
     return {
-        "state": Text(member.state, COLOURS[member.state]),
+        "state": _state(member),
         "for": Text(duration(member.away_seconds or member.since_seconds)),
         "role": Text(UNKNOWN if is_lost else member.role),
         "voter": Text("removed" if member.removed else "yes" if member.suffrage is Suffrage.VOTER else "no"),
@@ -154,7 +161,7 @@ def _row(member: MemberView, names: Mapping[str, str]) -> dict[str, Text]:
     overridden = member.override is not None and member.state is not member.judged_state
     return {
         "member": Text(f"{names[member.id]} *" if member.own else names[member.id]),
-        "state": Text(member.state, COLOURS[member.state]),
+        "state": _state(member),
         "reason": Text("override", "bold") if overridden else Text(REASONS[member.reason]),
         "for": Text(UNKNOWN if overridden else duration(member.away_seconds or member.since_seconds)),
         "role": Text(member.role),

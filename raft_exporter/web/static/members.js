@@ -3,15 +3,15 @@
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { drawLegend, drawStrip, newStrip } from "./history.js";
 import { pageOf } from "./sidecars.js";
-import { glyph, index, wholeDuration } from "./words.js";
+import { drawnState, glyph, index, wholeDuration } from "./words.js";
 
 const MAX_ONLINE = 10;
 let all = false;
 
 /** Update the table, failing members first. `change` opens the dialog for overrides. */
 export function drawMembers(view, history, reasons, change) {
-  const sorted = view.members.toSorted((one, other) => (one.state === "online") - (other.state === "online"));
-  const failing = sorted.filter(({ state }) => state !== "online").length;
+  const sorted = view.members.toSorted((one, other) => (drawnState(one) === "online") - (drawnState(other) === "online"));
+  const failing = sorted.filter((member) => drawnState(member) !== "online").length;
   const members = all ? sorted : sorted.slice(0, failing + MAX_ONLINE);
   const more = byId("more");
   more.hidden = sorted.length === members.length;
@@ -31,7 +31,7 @@ export function drawMembers(view, history, reasons, change) {
 function reasonText(member, reasons) {
   const cause = member.reason === "fresh" && !member.flapping && member.cause;
   return [
-    member.sealed ? "sealed" : reasons[member.reason] ?? member.reason,
+    member.starting ? "it has not finished starting" : member.sealed ? "sealed" : reasons[member.reason] ?? member.reason,
     member.flapping && "flapping",
     member.restored && "not confirmed since the restart",
     cause && `it ${cause}`,
@@ -77,10 +77,11 @@ function drawRow(row, member, history, reasons, change) {
 
   const override = member.override ?? member.muted_by;
   const [state, since] = status.children;
+  const drawn = drawnState(member);
   const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
-  setAttribute(state, "data-state", member.state);
-  setText(state, `${glyph(member.state)} ${member.state}${mark}`);
-  setText(since, member.state === member.judged_state ? `for ${wholeDuration(member.away_seconds ?? member.since_seconds)}` : "");
+  setAttribute(state, "data-state", drawn);
+  setText(state, `${glyph(drawn)} ${drawn}${mark}`);
+  setText(since, drawn === member.judged_state ? `for ${wholeDuration(member.away_seconds ?? member.since_seconds)}` : "");
 
   const detected = reasonText(member, reasons);
   const [why, consequence] = reason.children;

@@ -1,7 +1,7 @@
 // A drawing of the members on a ring, with the leader and the links between them.
 
 import { byId, create, createSvg, setAttribute, setAttributes, setText, updateChildren } from "./dom.js";
-import { glyph, shortened } from "./words.js";
+import { drawnState, glyph, shortened } from "./words.js";
 
 const CENTER = { x: 200, y: 145 };
 /** A larger cluster has small dots, only the name of the leader, and only its broken links. */
@@ -96,7 +96,8 @@ function drawLink(element, link, radius) {
 }
 
 function caption({ member, leads }) {
-  const state = member.sealed ? "sealed" : member.judged_state !== "online" && member.judged_state;
+  const drawn = drawnState(member, member.judged_state);
+  const state = member.starting ? "starting" : member.sealed ? "sealed" : drawn !== "online" && drawn;
   const suffrage = member.removed ? "removed" : member.suffrage !== "voter" && "non-voter";
   return [leads && "leader", suffrage, state].filter(Boolean).join(", ");
 }
@@ -106,7 +107,7 @@ const nodeText = (node) => `${node.member.name}: ${caption(node) || "online"}.`;
 function drawNode(element, node, radius) {
   const { member, x, y, above, leads } = node;
   const [title, ring, dot, symbol, name, note] = element.children;
-  const state = member.judged_state;
+  const state = drawnState(member, member.judged_state);
   const small = radius <= 10;
   const text = caption(node);
   const top = above ? -radius - (text ? 28 : 12) : radius + 22;

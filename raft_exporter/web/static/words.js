@@ -4,10 +4,15 @@ const UNKNOWN = "-";
 
 const GLYPHS = {
   online: "●", suspect: "◐", asymmetric: "◩", stalled: "■", recovering: "◓", offline: "✕", unknown: "?", ignore: "⊘",
+  "not counted": "!",
 };
 
 /** Return a symbol for a state: colour alone is not accessible. */
 export const glyph = (state) => GLYPHS[state] ?? "?";
+
+/** Return the state to draw. A voter that answers is not plain online if the cluster can't rely on it. */
+export const drawnState = (member, state = member.state) =>
+  (state === "online" && member.judged_state === "online" && ["at_risk", "lost"].includes(member.standing) ? "not counted" : state);
 
 /** Format a duration, for example 0.31s, 12s, 3m20s or 5h02m. */
 export function duration(seconds) {

@@ -65,7 +65,7 @@ def test_only_a_lasting_refusal_blames_the_token():
 
 def test_a_success_after_more_than_five_seconds_is_a_failure():
     log = log_of((0, 0, WORKED), (5, 15, WORKED), (15, 20.1, WORKED))
-    assert log.state(21) == WriteProbeState(FAILED, 16, 21, took=0)
+    assert log.state(21) == WriteProbeState(FAILED, 16, 21, took=0, late=pytest.approx(5.1))
 
 
 def test_a_late_success_works_if_the_probe_may_have_waited_for_those_of_other_sidecars():

@@ -101,7 +101,7 @@ REPORT = Report(
         expected_voters=3,
         departed=("n4",),
         write_probe=WriteProbeState(
-            WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5
+            WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5, late=7.0
         ),
         step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
     ),
@@ -223,6 +223,7 @@ BODY = {
             "is_only_slow": True,
             "is_received": False,
             "took_seconds": 0.5,
+            "late_seconds": 7.0,
         },
         "step_times": {
             "store_seconds": 0.004,
