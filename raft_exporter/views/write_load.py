@@ -17,9 +17,9 @@ _LATELY: Final = 10.0
 def write_load(state: ClusterState, health: HealthChecks, busiest: Requests, now: float) -> WriteLoad | None:
     """Return the load, or None if writes are quick or no member leads. ``busiest`` is of this server."""
     verdict, entries = health.verdict(state, now), health.entries
-    is_slow = now - entries.struggled_at < _LATELY or any(
-        problem.check is COMMIT_SLOW for problem in verdict.problems
-    )
+    # Without the write probe, only the leader's sidecar measures writes. The others know its ticket.
+    has_ticket = any(problem.check is COMMIT_SLOW for problem in verdict.problems)
+    is_slow = now - entries.struggled_at < _LATELY or (has_ticket and not verdict.writes.probes.can_tell)
     if verdict.leader is None or not (is_slow or verdict.writes.work is False):
         return None
     request = busiest if verdict.leader == state.node.id else Requests()

@@ -28,8 +28,8 @@ _REQUESTS: Final = (
         re.compile(r"(?<!\.nomad)(?<!\.raft)\.fsm\.(?!persist|snapshot|restore)(.+)$"),
         "a write of the type {0}",
     ),
-    # Nomad counts the calls of each endpoint.
-    (re.compile(r"\.nomad\.rpc\.(\w+)\.(read|write|list)$"), "{1} on {0}"),
+    # Nomad counts the calls of each endpoint. Its own schedulers write to "eval" all the time.
+    (re.compile(r"\.nomad\.rpc\.(?!eval\.write)(\w+)\.(read|write|list)$"), "{1} on {0}"),
 )
 """The metrics that count requests, each with the words for such a request."""
 _WORDS: Final = re.compile(r"[\w ./-]{1,80}", re.ASCII)

@@ -32,6 +32,7 @@ def sample(name, count, **labels):
             [
                 *(sample("nomad.nomad.rpc.job.write", 25, identity=each) for each in "ab"),
                 sample("nomad.nomad.fsm.update_eval", 90),
+                sample("nomad.nomad.rpc.eval.write", 98),
             ],
             "write on job",
         ),
