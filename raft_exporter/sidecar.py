@@ -396,6 +396,7 @@ class Sidecar:
             restart_time=self._config.cluster.restart_time or 0.0,
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
+            snapshot=self._data.snapshot,
             api_certificate=self._node.certificate,
             certificate_files=self._certificates.files,
             api_sign=self._node.sign,

@@ -47,7 +47,8 @@ notice a change. The rules:
 * While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.
-* When all faults are over, each restart is called safe.
+* No yes for a working voter relies on a voter that has dropped out in the last 30 s, or 90 s after three
+  dropouts. When all faults are over, each restart is called safe, or only waits for that time.
 * With five voters, reports and no firewall, each member has its expected state.
 
 With ``--twice``, each incident is played twice, with more than 15 minutes of calm between. The only rule is

@@ -9,8 +9,8 @@ from typing import Final
 
 from bench.shared.simulator.invariants import Invariant, Violation
 from bench.shared.simulator.raft import STEP
-from bench.shared.simulator.script import CLIENT_TIMEOUT
-from bench.shared.simulator.spans import Span
+from bench.shared.simulator.script import CLIENT_TIMEOUT, Service
+from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.operators import INTERVAL, Answer, Answers
 
@@ -23,6 +23,9 @@ CONFIRMED: Final = 2.0
 """Seconds for which the commands need a yes before they print it."""
 AGREED: Final = 4.0
 """Seconds for which two sidecars with the same reporters can differ: each has reports of another age."""
+KEEPS_UP: Final = 30.0
+KEEPS_UP_AFTER_THREE: Final = 90.0
+"""Seconds for which a voter must work after a dropout, and after three dropouts in five minutes."""
 
 
 def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
@@ -52,10 +55,69 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
             yield Violation(Invariant.FALSE_RECOVERY, f"{node}, {_text(span)}")
         for span in _spans(each.at for each in answers if each.quorum_lost and commits(each.at)):
             yield Violation(Invariant.FALSE_QUORUM_LOST, f"{node}, {_text(span)}")
+    yield from _reliance_on_dropouts(world, history)
     yield from _false_texts(world, history)
     yield from _two_reservations(world, history)
     yield from _disagreements(history)
     yield from _no_permission(world, history)
+
+
+def _reliance_on_dropouts(world: World, history: Answers) -> Iterator[Violation]:
+    """Yield each yes for a working voter whose quorum needs a voter that has dropped out lately."""
+    script = world.script
+    dropouts = {node: _dropouts(world, node) for node in script.nodes}
+
+    def is_shaky(other: str, asked: str, at: float) -> bool:
+        """A dropout counts if the sidecar that is asked could see it, and has never stopped."""
+        ends = [
+            end
+            for _, end in dropouts[other]
+            if at - 300 < end <= at and other != asked and _has_watched(world, asked, other, at)
+        ]
+        return bool(ends) and at - ends[-1] < (KEEPS_UP_AFTER_THREE if len(ends) >= 3 else KEEPS_UP)
+
+    def is_unsafe(peer: str, asked: str, answer: Answer) -> bool:
+        steady = sum(not is_shaky(other, asked, answer.at) for other in script.nodes if other != peer)
+        if peer not in answer.safe or steady >= script.majority:
+            return False
+        is_repair = any(about == peer for _, about in answer.problems)
+        return not is_repair and _lasted(
+            lambda at: world.works(peer, at) and at not in world.cut_off[peer], answer.at
+        )
+
+    for asked, answers in history.answers.items() if any(dropouts.values()) else ():
+        for peer in script.nodes if asked in script.nodes else ():
+            for span in _spans(answer.at for answer in answers if is_unsafe(peer, asked, answer)):
+                yield Violation(
+                    Invariant.UNSAFE_RESTART, f"{asked} about {peer} after a dropout, {_text(span)}"
+                )
+
+
+def _dropouts(world: World, node: str) -> list[Span]:
+    """Return when a voter hung or was cut off without a restart, or crashed again while no other one did.
+
+    A dropout must last long enough to be noticed. Two that nearly touch are one.
+    """
+    down = world.down[Service.RAFT]
+    crashes = [span for span in down[node] if span[1] - span[0] >= NOTICED]
+    is_rolling = all(down[other] for other in world.script.nodes)
+    again = [now for before, now in itertools.pairwise(crashes) if now[0] - before[1] > 3 * NOTICED]
+    out = world.paused[Service.MAIN_LOOP][node].joined(world.cut_off[node])
+    running = [
+        (start, end)
+        for start, end in out
+        if end - start >= 2 * NOTICED
+        and not Spans([(start - 4 * NOTICED, end + 2 * NOTICED)]).common(down[node])
+    ]
+    widened = Spans((start, end + 2 * NOTICED) for start, end in (*running, *([] if is_rolling else again)))
+    return [(start, end - 2 * NOTICED) for start, end in widened]
+
+
+def _has_watched(world: World, asked: str, other: str, until: float) -> bool:
+    """Return whether the sidecar of ``asked`` has always run ``until`` then, and could see ``other``."""
+    is_blocked = any(rule[:2] == (asked, other) for rule in world.script.firewalls)
+    blind = world.not_running(asked).joined(world.cut_off[asked])
+    return not is_blocked and not Spans([(0.0, until)]).common(blind)
 
 
 def _false_texts(world: World, history: Answers) -> Iterator[Violation]:
@@ -109,13 +171,16 @@ def _differences(one: Answer, other: Answer) -> Iterator[str]:
 
 
 def _no_permission(world: World, history: Answers) -> Iterator[Violation]:
-    """A sidecar that always says no would break no other rule. At the end, all faults are over."""
+    """A sidecar that always says no would break no other rule. At the end, all faults are over.
+
+    A voter that has dropped out may still be waiting then. That is the only reason for a no that is accepted.
+    """
     script = world.script
     if script.without_reports or script.only_sidecar or script.jitter or script.slow:
         return
     for node, answers in history.answers.items():
         last = [each for each in answers if each.at > world.until - NOTICED]
-        if not any(each.safe >= set(script.members) for each in last):
+        if not any(each.safe | each.waiting >= set(script.members) for each in last):
             yield Violation(Invariant.NO_PERMISSION, f"{node}, at the end")
 
 

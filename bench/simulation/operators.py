@@ -77,6 +77,8 @@ class Answer(NamedTuple):
     """The sidecars whose report counts here, including this one."""
     contradictions: tuple[str, ...] = ()
     denies_writes: bool = False
+    waiting: frozenset[str] = frozenset()
+    """The members whose restart only waits until other voters have kept up for long enough."""
     calls_blocked: bool = False
     """A field or a text says that writes are blocked."""
 
@@ -147,6 +149,11 @@ def ask(world: World, until: float, *, raft: History | None = None, only: Spans 
     for states in answers.states.values():
         states[:] = [each for each in states if each.at < until]
     return answers
+
+
+def _only_waits(reasons: tuple[str, ...]) -> bool:
+    """The last two reasons state the risk, and that the refusal ends by itself."""
+    return len(reasons) > 2 and all("must first keep up" in reason for reason in reasons[:-2])
 
 
 def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
@@ -256,6 +263,7 @@ class _Sidecar(Sidecar):
             or any(each.check == "quorum_lost" for each in (*health.checks, *health.confirming)),
             has_file=any("peers.json" in step for step in recovery_steps),
             safe=frozenset(each.id for each in restarts if each.safe),
+            waiting=frozenset(each.id for each in restarts if _only_waits(each.reasons)),
             assumed=frozenset(restart.id for restart in restarts if restart.unchecked),
             reserved=any(
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved

@@ -19,6 +19,7 @@ from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import LogFile
 from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
 from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services, named_service
+from raft_exporter.cli.diagnosis.snapshots import snapshot_checks
 from raft_exporter.cli.host_sidecars import is_on_host
 from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
@@ -82,7 +83,8 @@ def doctor(
         diagnosis.read_host(service, with_journal=not no_log)
     elif context.namespace:
         diagnosis.read_pod()
-    checks = [replace(each, hint=for_system(each.hint, client.system)) for each in checkup.checks]
+    found = [*checkup.checks, *(snapshot_checks(context) if server and not elsewhere else ())]
+    checks = [replace(each, hint=for_system(each.hint, client.system)) for each in found]
     has_problem = diagnosis.has_problem
     verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
     if is_brief:

@@ -97,6 +97,10 @@ class Sign(StrEnum):
     """The member follows a leader, but its clients' requests do not reach that leader."""
     DISK_WAS_FULL = "disk_was_full"
     """The member's disk has space again, but its server has neither stored an entry nor restarted since."""
+    SNAPSHOTS_DELETED = "snapshots_deleted"
+    """The member deletes its new snapshots, because an old one has a higher term."""
+    NO_ROOM_FOR_SNAPSHOT = "no_room_for_snapshot"
+    """The member's disk has less free space than a snapshot needs."""
     TOKEN_REFUSED = "token_refused"  # noqa: S105
     """The member's server rejects its sidecar's token or login."""
 
@@ -250,6 +254,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     A member is also missing here if the sidecar's token lacks the permission to see it. So this field does
     not prove a fault. It can only explain a fault that other evidence shows.
     """
+    free_pages: int | None = None
+    """The bytes of the free pages in the file of the server's database. None if that is unknown."""
     rejects_token: bool = False
     """The server rejects the sidecar's token.
 
@@ -556,6 +562,17 @@ class ReportedAbsence(Struct, frozen=True):
     back_for: float = 0.0
 
 
+class ReportedGap(Struct, frozen=True):
+    """A time in which the cluster could not rely on the voter ``peer``. It ended ``age`` seconds ago.
+
+    ``is_restart`` is whether the voter's server has stopped in that time.
+    """
+
+    peer: str
+    age: float
+    is_restart: bool = False
+
+
 class Seat(Struct, frozen=True):
     """One of the voters that the cluster should have, with its id, short name and address.
 
@@ -720,6 +737,10 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """
     step_times: StepTimes | None = None
     """How long the steps of a write take at the reporter's node. None if its version does not report that."""
+    gaps: tuple[ReportedGap, ...] = ()
+    """The recent restarts and dropouts of the voters, the oldest of each voter first."""
+    database_size: int | None = None
+    """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -268,6 +268,11 @@ class Member:
         """
         return max((*self._failures, self._failed_at, self._refused_at, self.moved_at, self.grace_until)) > at
 
+    @property
+    def stopped_at(self) -> float:
+        """When there was last a sign that the member's process had ended: a closed port, or a new address."""
+        return max(self._refused_at, self.moved_at, self.ended_at)
+
     def stops_since(self, at: float) -> int:
         """Return how often the member went offline after the time ``at``.
 
@@ -595,8 +600,7 @@ class Member:
         """
         evidence = self.evidence
         has_worked = max(self.main_loop_heard_at, self.log_changed_at) > evidence.stalled_since
-        ended_at = max(self._refused_at, self.moved_at, self.ended_at)
-        is_new_process = evidence.stalled_since < ended_at < self.heard_at
+        is_new_process = evidence.stalled_since < self.stopped_at < self.heard_at
         if has_worked or is_new_process:
             evidence.stalled_since = NEVER
 

@@ -57,6 +57,7 @@ from raft_exporter.health.verdict.verdict import Verdict, judge
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.verdict.write_meter import WriteMeter
 from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs, own_signs
+from raft_exporter.health.voters.dropouts import Dropouts
 from raft_exporter.health.voters.standing import (
     MemberFaults,
     Standing,
@@ -88,6 +89,7 @@ class HealthChecks:
         self.repairs = Repairs()
         self.maintenance = Maintenance()
         self.absences = Absences()
+        self._dropouts = Dropouts()
         self.sidecar = _NOTHING
         """The sidecar's own status, such as its free disk space and its settings, as of the last update."""
         self.writes = WriteRecord()
@@ -175,6 +177,7 @@ class HealthChecks:
             inputs = self._check_input(state, now)
             self.findings.update(inputs, self.ledger.open)
             self.maintenance.update(inputs)
+            self._dropouts.update(inputs.voter_input, inputs.voters, self.log, state.started_at)
             self.absences.update(inputs, self.findings.firing, self.ledger.fired.values())
             inference, stuck_since = self.writes.latest.inference, self._trends.state_machine.stuck_since
             for period in self._meter.update(state, now, inference=inference, stuck_since=stuck_since):
@@ -464,6 +467,8 @@ class HealthChecks:
             restart_time=self.sidecar.restart_time,
             write_probe=self.sidecar.write_probe,
             step_times=self._trends.steps.times,
+            gaps=self._dropouts.report(now),
+            database_size=self._trends.snapshots.database_size,
             expected_voters=state.roster.configured or 0,
             waiting=tuple(
                 (*key, seconds)

@@ -17,6 +17,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Final
 
+from raft_exporter.health.inputs.snapshot_files import SnapshotFiles
 from raft_exporter.runtime.errors import system_reason
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.tasks import Tasks
@@ -35,7 +36,7 @@ _PARTS: Final = {
 """The names of the files and directories that make up each part of the Raft data, on any system."""
 _FOLDERS: Final = ("", "raft", "server/raft")
 """The folders below the data directory in which the systems keep those files."""
-_SNAPSHOT_NAME: Final = re.compile(r"\d+-\d+-\d{13}\b")
+_SNAPSHOT_NAME: Final = re.compile(r"(\d+)-(\d+)-\d{13}\b")
 """Matches the name of one of Raft's snapshots: its term, its index, and the Unix time in milliseconds."""
 _UNMAPPED: Final = 65534
 """The user id that Linux shows for a file whose real owner is not mapped into the process's user namespace.
@@ -55,6 +56,8 @@ class DataDirectory:
     def __init__(self, path: str | None, reported: Callable[[], str] = str) -> None:
         self.free: int | None = None
         self.sizes: Mapping[str, int] = {}
+        self.snapshot: SnapshotFiles | None = None
+        """The snapshot from which the server would start. None if the sidecar can't see its snapshots."""
         self.server_dir = self.owner = ""
         self.configured = os.path.abspath(path) if path else ""
         """``path`` as an absolute path. Empty if it is not set."""
@@ -84,17 +87,17 @@ class DataDirectory:
         threads.
         """
         measuring = asyncio.get_running_loop().run_in_executor(
-            None, lambda: (_free(path), _sizes(path), *_raft_folder(path))
+            None, lambda: (free_bytes(path), data_sizes(path), snapshot_files(path), *_raft_folder(path))
         )
         done, _ = await asyncio.wait([measuring], timeout=_PATIENCE)
         if not done:
-            self.free, self.sizes = None, {}
+            self.free, self.sizes, self.snapshot = None, {}, None
             self._log(path, "the disk does not respond")
         try:
-            self.free, self.sizes, self.server_dir, self.owner = await measuring
+            self.free, self.sizes, self.snapshot, self.server_dir, self.owner = await measuring
             self._problem = ""
         except OSError as error:
-            self.free, self.sizes = None, {}
+            self.free, self.sizes, self.snapshot = None, {}, None
             # A missing directory is logged only if it is configured. One that the node reports can be on
             # another host, or in another container.
             if self._path is not None or not isinstance(error, FileNotFoundError):
@@ -122,6 +125,25 @@ def raft_entries(folder: Path) -> list[Path]:
     return [each for each in entries if folder.name != "snapshots" or _SNAPSHOT_NAME.match(each.name)]
 
 
+def snapshot_files(data_dir: str) -> SnapshotFiles | None:
+    """Return the snapshot from which the server would start. None if no folder of snapshots can be read."""
+    found = []
+    for folder in raft_paths(data_dir, ["snapshots"]):
+        with suppress(OSError):
+            found.append(_latest_snapshot(folder))
+    return max(found, key=lambda files: (files.term, files.index), default=None)
+
+
+def _latest_snapshot(folder: str) -> SnapshotFiles:
+    names = [*filter(None, map(_SNAPSHOT_NAME.match, os.listdir(folder)))]
+    finished = [(int(name[1]), int(name[2]), name.string) for name in names if name[0] == name.string]
+    if not finished:
+        return SnapshotFiles()
+    term, index, latest = max(finished)
+    unfinished = (_size(f"{folder}/{name.string}") or 0 for name in names if name.string.endswith(".tmp"))
+    return SnapshotFiles(term, index, _size(f"{folder}/{latest}") or 0, sum(unfinished))
+
+
 def _raft_folder(path: str) -> tuple[str, str]:
     """Return the directory with the folder ``raft``, and the owner of that folder."""
     for directory in (path, f"{path}/server"):
@@ -140,24 +162,24 @@ def _user(uid: int) -> str:
         return str(uid)
 
 
-def _free(path: str) -> int:
+def free_bytes(path: str) -> int:
     """Return the free bytes for users other than root. It is 0 if there is no free inode."""
     found = os.statvfs(path)
     has_inodes = found.f_favail > 0 or found.f_files == 0  # some file systems count no inodes
     return found.f_bavail * found.f_frsize if has_inodes else 0
 
 
-def _sizes(path: str) -> dict[str, int]:
+def data_sizes(path: str) -> dict[str, int]:
     """Return the size in bytes of each part of the Raft data that exists, such as the log or the snapshots.
 
-    A part is omitted if one of its directories can't be read.
+    A file or a folder that can't be read is left out, and does not hide the others.
     """
-    sizes = {}
+    sizes: dict[str, int] = {}
     for part in _PARTS:
-        with suppress(OSError):
-            found = map(_size, raft_paths(path, [part]))
-            if measured := [each for each in found if each is not None]:
-                sizes[part] = sum(measured)
+        for each in raft_paths(path, [part]):
+            with suppress(OSError):
+                if (size := _size(each)) is not None:
+                    sizes[part] = sizes.get(part, 0) + size
     return sizes
 
 

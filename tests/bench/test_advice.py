@@ -25,6 +25,7 @@ CASES = {
     "rejects both ports": (firewall("n3 n1 n2", BOTH, rejects=True), WRITES),
     "drops what reaches the leader": (firewall("n1 n2 n3", RAFT, directions=("in",)), WRITES),
     "separates followers without reports": (firewall("n2 n3", RAFT), Fault(FaultKind.NO_REPORTS, ("n1",))),
+    "a follower is frozen": (Fault(FaultKind.FREEZE, ("n2",), SPAN), WRITES),
     "two maintenances": (
         Fault(FaultKind.MAINTENANCE, ("n2",), (4.0, 16.0)),
         Fault(FaultKind.MAINTENANCE, ("n3",), (8.0, 26.0)),
@@ -61,7 +62,7 @@ def test_each_maintenance_gets_its_turn():
         ("rejects a follower", {"leader": None}, Invariant.DISAGREEMENT),
         ("rejects a follower", {"writes": False}, Invariant.DISAGREEMENT),
         ("rejects a follower", {"problems": frozenset({("no_leader", None)})}, Invariant.DISAGREEMENT),
-        ("rejects a follower", {"safe": frozenset()}, Invariant.NO_PERMISSION),
+        ("rejects a follower", {"safe": frozenset(), "waiting": frozenset()}, Invariant.NO_PERMISSION),
         ("two maintenances", {"reserved": True}, Invariant.TWO_RESERVATIONS),
     ],
 )
@@ -69,6 +70,14 @@ def test_a_wrong_answer_breaks_its_rule(case, lie, invariant):
     world, history = deepcopy(simulated(case))
     history.answers["n3"] = [each._replace(**lie) for each in history.answers["n3"]]
     assert {each.invariant for each in wrong_advice(world, history)} == {invariant}
+
+
+def test_a_yes_just_after_a_dropout_is_unsafe():
+    world, history = deepcopy(simulated("a follower is frozen"))
+    *earlier, last = history.answers["n3"]
+    assert last.safe == {"n2"}
+    history.answers["n3"] = [*earlier, last._replace(safe=frozenset({"n2", "n3"}))]
+    assert [each.invariant for each in wrong_advice(world, history)] == [Invariant.UNSAFE_RESTART]
 
 
 def test_a_voter_that_refuses_connections_is_not_released_while_it_can_be_elected():

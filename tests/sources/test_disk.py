@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import pytest
 
+from raft_exporter.health.inputs.snapshot_files import SnapshotFiles
 from raft_exporter.sources import disk
 from raft_exporter.sources.disk import DataDirectory
 from tests.waiting import until
@@ -58,7 +59,7 @@ async def test_a_disk_that_hangs_takes_one_thread(monkeypatch, caplog):
         answers.wait()
         return 5
 
-    monkeypatch.setattr(disk, "_free", hang)
+    monkeypatch.setattr(disk, "free_bytes", hang)
     directory = DataDirectory("/data")
     directory.start()
     await until(lambda: caplog.messages and calls)
@@ -73,7 +74,7 @@ async def test_a_disk_that_hangs_takes_one_thread(monkeypatch, caplog):
 def test_without_a_free_inode_the_disk_is_full(files, free_files, free, monkeypatch):
     found = SimpleNamespace(f_bavail=1, f_frsize=4096, f_files=files, f_favail=free_files)
     monkeypatch.setattr("os.statvfs", lambda _: found)
-    assert disk._free("/data") == free
+    assert disk.free_bytes("/data") == free
 
 
 @pytest.mark.parametrize(
@@ -105,7 +106,7 @@ async def test_the_raft_data_is_measured_by_part(tmp_path, files, sizes):
     assert directory.sizes == sizes
 
 
-async def test_a_part_that_the_sidecar_may_not_list_has_no_size(tmp_path, monkeypatch):
+async def test_a_folder_that_the_sidecar_may_not_list_hides_no_other_file(tmp_path, monkeypatch):
     def refuse(path):
         raise PermissionError(path)
 
@@ -118,7 +119,18 @@ async def test_a_part_that_the_sidecar_may_not_list_has_no_size(tmp_path, monkey
         directory.start()
         await until(lambda: directory.free is not None)
         await directory.close()
-    assert directory.sizes == {"state": 1}
+    assert directory.sizes == {"log": 1, "state": 1}
+
+
+def test_the_server_starts_from_the_snapshot_with_the_highest_term(tmp_path):
+    assert disk.snapshot_files(str(tmp_path)) is None
+    (tmp_path / "snapshots").mkdir()  # for backups
+    assert disk.snapshot_files(str(tmp_path)) == SnapshotFiles()
+    sizes = {"9-50-1700000000000": 1, "10-40-1700000000001": 2, "2-60-1700000000002": 3}
+    for name, size in (sizes | {"11-70-1700000000003.tmp": 4, "backup": 5}).items():
+        (tmp_path / "raft/snapshots" / name).mkdir(parents=True)
+        (tmp_path / "raft/snapshots" / name / "state.bin").write_bytes(b"x" * size)
+    assert disk.snapshot_files(str(tmp_path)) == SnapshotFiles(term=10, index=40, size=2, unfinished=4)
 
 
 @pytest.mark.parametrize(("uid", "owner"), [(0, "root"), (4_000_123, "4000123"), (65534, "")])

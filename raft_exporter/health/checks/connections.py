@@ -21,10 +21,10 @@ from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import links, participation
 from raft_exporter.health.write_sentences import WriteEffect
 
-_LOOPBACK: Final = Cause(
+LOOPBACK: Final = Cause(
     "loopback",
-    f"Make sure that {{member}} is not the leader. Stop it {IF_SAFE}. Copy its data directory to a safe "
-    "place. Then remove it from the cluster, set its real address, and let it rejoin with an empty one.",
+    "Do not restart {member} or change the leader. If the other voters work, {remove_peer}. Then stop it "
+    f"{IF_SAFE}, copy its data to a safe place, and let it rejoin empty, with its real address.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
 ONE_WAY: Final = Cause(
@@ -130,7 +130,7 @@ OF_NETWORK: Final = (BLOCKED, LARGE_PACKETS)
 """The causes that ``failed_links.py`` can give to each page about the quorum or a missing leader."""
 SYMPTOMS: Final = (ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING)
 """The causes that only say that connections fail, and not where."""
-CAUSES: Final = (_LOOPBACK, *SYMPTOMS, NOT_IN_GOSSIP, CANT_CONNECT)
+CAUSES: Final = (LOOPBACK, *SYMPTOMS, NOT_IN_GOSSIP, CANT_CONNECT)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
     sign: causes.BY_SIGN[sign] for sign in signs_of(Failure.CONNECTIONS)
 }
@@ -270,7 +270,7 @@ def _with_known_cause(inputs: CheckInput) -> Iterator[Finding]:
     as a failed DNS lookup.
     """
     state = inputs.state
-    yield from (Finding(peer=peer, cause=_LOOPBACK) for peer in sorted(state.identities.at_loopback))
+    yield from (Finding(peer=peer, cause=LOOPBACK) for peer in sorted(state.identities.at_loopback))
     yield from _failed_connections(inputs)
     for peer, sign in inputs.signs:
         member = state.members.get(peer)

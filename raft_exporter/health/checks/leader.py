@@ -69,6 +69,12 @@ SHORT_LIVED: Final = Cause(
     f"{_SEE_LOGS} Then check for overload, and check the disks and the network.",
     "New leaders last only seconds.",
 )
+_AT_LOOPBACK: Final = Cause(
+    "loopback_in_configuration",
+    "Each new leader reaches itself at that address, and steps down. Restarts do not help. Give all voters a "
+    "peers.json with the real addresses, as the runbook describes.",
+    "{member} has a loopback address in the Raft configuration.",
+)
 RECURRING: Final = Cause(
     "recurring",
     f"{_SEE_LOGS} Check the servers for overload, low memory and slow disks. A restart rarely helps.",
@@ -126,6 +132,8 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
     if freed := [peer for peer in inputs.voters if (peer, Sign.DISK_WAS_FULL) in inputs.signs]:
         return Finding(cause=causes.DISK_WAS_FULL, members=freed)
+    if at_loopback := sorted(state.identities.at_loopback):
+        return Finding(cause=_AT_LOOPBACK, members=at_loopback)
     if has_seal and commits and state.reports.leader(state.thresholds, inputs.now) is None:
         return Finding(cause=_NOT_ACTIVE)
     if finding := with_sign(inputs):
@@ -163,6 +171,7 @@ NO_LEADER: Final = HealthCheck(
     show_pending=True,
     causes=(
         _NOT_ACTIVE,
+        _AT_LOOPBACK,
         NO_ELECTION_OR_AUDIT,
         *PREVENT_ELECTIONS,
         causes.CRASHES,

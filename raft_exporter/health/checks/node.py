@@ -14,7 +14,7 @@ from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
-from raft_exporter.health.checks import causes
+from raft_exporter.health.checks import causes, snapshots
 from raft_exporter.health.checks.check import (
     Cause,
     CheckDelivery,
@@ -199,7 +199,9 @@ def _unsaved_entries(inputs: CheckInput) -> int | None:
 
 def _log_growing(inputs: CheckInput) -> Iterator[Finding]:
     status, entries = inputs.status, _unsaved_entries(inputs) or 0
-    if status and entries > max(_UNSAVED, 2 * (inputs.state.node.opinion.snapshot_threshold or 0)):
+    if deleted := snapshots.deleted(inputs):
+        yield deleted
+    elif status and entries > max(_UNSAVED, 2 * (inputs.state.node.opinion.snapshot_threshold or 0)):
         detail = f"Its log has grown by {entries} entries since the last one."
         yield Finding(progress=status.snapshot_index or 0, detail=detail)
 
@@ -214,6 +216,7 @@ LOG_GROWING: Final = HealthCheck(
     solved="{member} was not taking snapshots.",
     step=f"{causes.SEE_LOG} Look for failed snapshots, and check the free disk space.",
     condition=_log_growing,
+    causes=(snapshots.SNAPSHOTS_DELETED,),
     subject=Subject.NODE,
     detection=CheckDetection(
         needs=(SNAPSHOTS,), can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None
@@ -229,7 +232,9 @@ def _largest_data(inputs: CheckInput) -> str:
 
 
 def _disk_full_soon(inputs: CheckInput) -> Iterator[Finding]:
-    if inputs.trends.disk:
+    if no_room := snapshots.no_room(inputs):
+        yield no_room
+    elif inputs.trends.disk:
         yield Finding(detail=f"{inputs.trends.disk} {_largest_data(inputs)}".strip())
 
 
@@ -258,6 +263,7 @@ DISK_FULL_SOON: Final = HealthCheck(
     solved="{member} was running out of disk space.",
     step="Free up disk space on {member}. A server stops when its disk is full.",
     condition=_disk_full_soon,
+    causes=(snapshots.NO_ROOM,),
     subject=Subject.NODE,
     detection=CheckDetection(
         needs=(DISK,),

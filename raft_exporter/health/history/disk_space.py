@@ -26,8 +26,8 @@ class DiskHistory:
         self.can_judge = False
         """Whether there is enough data for a result: the rate is known, or the disk has been nearly full."""
 
-    def problem(self, free: int | None, now: float) -> str:
-        """Add a measurement of the ``free`` bytes.
+    def problem(self, free: int | None, now: float, needs: int = 0) -> str:
+        """Add a measurement of the ``free`` bytes. A snapshot ``needs`` so many bytes.
 
         Return a sentence if the disk is nearly full or will be full soon. Otherwise, return an empty text.
         """
@@ -37,7 +37,7 @@ class DiskHistory:
             self._samples.append((now, free))
             samples = list(self._samples)
             self._rate = max(_steady_rate(samples), _steady_rate(samples[-_FEWEST_SAMPLES:]))
-        self.can_judge |= free < _LITTLE_DISK or len(self._samples) >= _FEWEST_SAMPLES
+        self.can_judge |= free < max(_LITTLE_DISK, needs) or len(self._samples) >= _FEWEST_SAMPLES
         if free < _LITTLE_DISK:
             return f"Only {free // 2**20} MiB are left."
         if free >= self._rate * _DISK_HOURS * 3600:

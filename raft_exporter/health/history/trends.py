@@ -27,6 +27,7 @@ from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe,
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.slow_followers import SlowFollowers
 from raft_exporter.health.history.slow_writes import SlowWrites
+from raft_exporter.health.history.snapshots import SnapshotWatch
 from raft_exporter.health.history.state_machine import ApplyProgress
 from raft_exporter.health.history.step_times import StepHistory
 from raft_exporter.health.history.voter_counts import VoterCounts
@@ -95,6 +96,7 @@ class Trends:
         self.slow_writes = SlowWrites()
         self.bad_time = BadTime()
         self.steps = StepHistory()
+        self.snapshots = SnapshotWatch()
         self.slow_commits = ""
         """A sentence about slow commits, or an empty text if they are not slow."""
         self.disk = ""
@@ -152,7 +154,8 @@ class Trends:
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
         self._update_commits(state, now)
-        self.disk = self._disk.problem(sidecar.free_disk, now)
+        self._update_snapshots(state, sidecar, now)
+        self.disk = self._disk.problem(sidecar.free_disk, now, self.snapshots.needs)
         self.disk_full_at = now if sidecar.disk_is_full else self.disk_full_at
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
@@ -197,6 +200,15 @@ class Trends:
         up, (count, total) = state.inputs.up, state.node.timers.get(Timer.COMMIT, (0, 0.0))
         has_only_api = "node" in up and not (up.get("telemetry") or up.get("observer"))
         self.slow_commits = self._commits.problem(count, total, now, before, compares=not has_only_api)
+
+    def _update_snapshots(self, state: ClusterState, sidecar: SidecarStatus, now: float) -> None:
+        own, status = state.own, state.recent_status(now)
+        term = own.term if own and now - own.term_at < state.thresholds.gone_after else None
+        self.snapshots.update_terms(sidecar.snapshot, term, status.snapshot_index if status else None)
+        reports = state.reports.credible(state.thresholds, now).values()
+        sizes = (received.assessment.database_size for received in reports)
+        reported = (size for size in sizes if size is not None)
+        self.snapshots.update_room(sidecar, state.recent_opinion(now).free_pages, reported)
 
     def _update_steps(self, state: ClusterState, leader: str | None, now: float) -> None:
         member = state.members.get(leader or "")

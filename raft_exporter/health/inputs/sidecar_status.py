@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import Sign, WriteProbeState
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
+from raft_exporter.health.inputs.snapshot_files import SnapshotFiles
 
 SEALED_FAILURES: Final = frozenset({"sealed", "not_initialized", "removed"})
 """The values of ``node_failure`` for a server that runs, but whose Raft does not.
@@ -39,6 +40,8 @@ class SidecarStatus(Struct, frozen=True):
     """The free bytes of the node's data directory."""
     data_bytes: Mapping[str, int] = {}
     """The size of each part of the node's Raft data."""
+    snapshot: SnapshotFiles | None = None
+    """The snapshot from which the node would start. None if the sidecar can't see the node's snapshots."""
     api_certificate: Certificate | None = None
     certificate_files: tuple[CertificateFile, ...] = ()
     """The sidecar's own certificates and CAs."""

@@ -44,6 +44,8 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
         Sign.TOKEN_REFUSED if sidecar.refused_token else None,
         Sign.UNLISTED if voter_input.own_id in voter_input.unlisted else None,
         trends.certificate_change,
+        Sign.SNAPSHOTS_DELETED if trends.snapshots.are_deleted else None,
+        Sign.NO_ROOM_FOR_SNAPSHOT if trends.snapshots.lacks_room else None,
         Sign.NO_NEW_CONNECTIONS
         if _ignores_probes(voter_input) and not _lacks_entries(voter_input, trends)
         else None,

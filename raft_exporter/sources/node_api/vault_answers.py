@@ -35,7 +35,10 @@ AUTOPILOT: Final = "/v1/sys/storage/raft/autopilot/state"
 HA_STATUS: Final = "/v1/sys/ha-status"
 METRICS: Final = "/v1/sys/metrics"
 
-_METRICS: Final = re.compile(rb"raft_(?:storage_stats_(?:term|fsm_pending)|state_)|seal_unreachable_time")
+_METRICS: Final = re.compile(
+    rb"raft_(?:storage_(?:stats_(?:term|fsm_pending)|bolt_freelist_allocated_bytes)|state_)"
+    rb"|seal_unreachable_time"
+)
 """Matches the metrics that the adapter reads.
 
 The log indexes are not among them, because the metrics have them only as 32-bit floats. ``sys/leader`` has
@@ -275,6 +278,8 @@ class Metrics(Struct, frozen=True):
 
     The gauge expires between two tests if the metrics' retention time is short.
     """
+    free_pages: int | None = None
+    """The bytes of the free pages in ``vault.db``."""
 
 
 async def ask_health(api: Api) -> Health:
@@ -417,12 +422,14 @@ def read_metrics(body: bytes) -> Metrics:
 
     A gauge can occur twice, with an old and a new value, because its label ``cluster`` changes when the node
     becomes active or standby. Of two terms, the higher one is used, because a term only increases. Of two
-    different values of ``fsm_pending``, neither is used.
+    different values of ``fsm_pending``, neither is used. Of two sizes of the free pages, the larger one is
+    used, which can't cause a false ticket.
     """
     terms: list[int] = []
     pending: list[int] = []
     entered: dict[Role, int] = {}
     ids: set[str] = set()
+    free_pages: list[int] = []
     seal_fails = None
     for name, labels, value in samples(body, _METRICS, Counter()):
         try:
@@ -432,6 +439,8 @@ def read_metrics(body: bytes) -> Metrics:
             number = integer(value)
             if role := state(name):
                 entered[role] = number
+            elif name.endswith(b"freelist_allocated_bytes"):
+                free_pages += [number] if (b"database", b"fsm") in labels else []
             elif (gauge := suffix(name, b"raft_storage_stats_")) is not None:
                 (terms if gauge == b"term" else pending).append(number)
                 if found := peer_id(labels):
@@ -446,6 +455,7 @@ def read_metrics(body: bytes) -> Metrics:
         fsm_pending=pending[0] if len(set(pending)) == 1 else None,
         entered=entered,
         seal_fails=seal_fails,
+        free_pages=max(free_pages, default=None),
     )
 
 

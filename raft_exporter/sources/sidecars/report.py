@@ -194,6 +194,13 @@ class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "
     back_for: _Age = 0.0
 
 
+class _Gap(Struct, rename={"peer": "id", "age": "age_seconds"}):
+    # The fields must have the same names as in ReportedGap, because the two are converted by name.
+    peer: _Id
+    age: _Age
+    is_restart: bool = False
+
+
 class _WriteProbe(
     Struct,
     rename={
@@ -230,6 +237,7 @@ class _Assessment(
         "uptime": "uptime_seconds",
         "outage_age": "outage_age_seconds",
         "restart_time": "restart_time_seconds",
+        "database_size": "database_size_bytes",
     },
 ):
     # The fields must have the same names as in Assessment, because the two are converted by name.
@@ -282,6 +290,10 @@ class _Assessment(
     """The state of the sidecar's write probe. Sidecars before version 0.8.0 do not send it."""
     step_times: _StepTimes | None = None
     """Where the time of a write goes at the sidecar's node. Sidecars before version 0.9.0 do not send it."""
+    gaps: Annotated[list[_Gap], Meta(max_length=MAX_ENTRIES)] = []
+    """The recent restarts and dropouts of the voters. Sidecars before version 0.10.0 do not send them."""
+    database_size: _Count | None = None
+    """The size of the server's database without free pages. Sidecars before version 0.10.0 do not send it."""
 
 
 class _Seat(Struct):
@@ -529,6 +541,8 @@ def _encode_assessment(assessment: Assessment, reporter: str) -> _Assessment:
         departed=[peer for peer in assessment.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
         write_probe=_WriteProbe(**asdict(assessment.write_probe)) if assessment.write_probe else None,
         step_times=_StepTimes(**asdict(assessment.step_times)) if assessment.step_times else None,
+        gaps=[_Gap(**asdict(row)) for row in assessment.gaps[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)],
+        database_size=assessment.database_size,
         at_risk=[peer for peer in assessment.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
     )
 

@@ -95,6 +95,8 @@ def test_a_member_that_has_just_returned_is_not_ready():
     story.run(91.0, leading(), probe("n1"), probe("n2"), probe("n3"))
     assert advice(story, "n2").reasons[0] == "n3 is recovering."
     story.run(95.0, leading(), probe("n1"), probe("n2"), probe("n3"))
+    assert advice(story, "n2").reasons[0] == "n3 has just restarted, and must first keep up for 3 s."
+    story.run(98.0, leading(), probe("n1"), probe("n2"), probe("n3"))
     assert advice(story, "n2").safe
 
 
@@ -113,7 +115,7 @@ def test_a_member_that_still_catches_up_is_not_ready(story):
     growing(story, 80.0, delay=8.0)
     assert any(f"n3 is {seconds} s behind" in advice(story, "n2").reasons[0] for seconds in (7, 8, 9))
     assert advice(story, "n3").safe
-    growing(story, 90.0, delay=0.2)
+    growing(story, 112.0, delay=0.2)
     assert advice(story, "n2").safe
 
 

@@ -12,6 +12,8 @@ def test_only_the_signs_that_need_more_evidence_have_no_row():
         Sign.NEEDS_SNAPSHOT,
         Sign.REQUESTS_FAIL,
         Sign.DISK_WAS_FULL,
+        Sign.SNAPSHOTS_DELETED,
+        Sign.NO_ROOM_FOR_SNAPSHOT,
         Sign.TOKEN_REFUSED,
     }
 

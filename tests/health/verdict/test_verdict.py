@@ -532,7 +532,8 @@ def test_the_end_of_an_isolation_releases_no_member_before_new_probes():
     sidecars.blocked, sidecars.deaf = {}, set()
     assert not sidecars.run(0.5)["n3"].table.isolated
     assert "cut off" in sidecars.advice("n3", "n1").reasons[0]
-    assert sidecars.run(10).advice("n3", "n1").safe
+    assert "n3 has dropped out" in sidecars.run(10).advice("n3", "n1").reasons[0]
+    assert sidecars.run(25).advice("n3", "n1").safe
 
 
 def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_each_other():

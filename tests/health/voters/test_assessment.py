@@ -238,7 +238,7 @@ def test_no_voter_restarts_while_an_alert_forbids_it():
     story.run(30.0, leading(), probe("n1"), probe("n2"), refused("n3"))
     story.run(35.0, leading(), *ANSWERS)
     assert story.state("n3") is State.ONLINE
-    assert names_all(advice(story, "n2").reasons[0], "n3", "failure")
+    assert names_all(advice(story, "n2").reasons[0], "n3", "keep up")
     story.run(40.0, leading(), *ANSWERS)
     assert advice(story, "n2").safe
 

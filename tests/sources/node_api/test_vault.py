@@ -449,6 +449,12 @@ def test_metrics_with_another_prefix_are_read():
     assert read_metrics(body.replace(b"_raft_", b"_draft_")).node_id is None
 
 
+def test_the_free_pages_are_those_of_the_database_and_not_of_the_log():
+    gauge = 'vault_raft_storage_bolt_freelist_allocated_bytes{{cluster="",database="{}"}} {}\n'
+    body = scraped("n2", 3) + (gauge.format("fsm", "2.4576e+08") + gauge.format("logstore", "9e+09")).encode()
+    assert read_metrics(body).free_pages == 245_760_000
+
+
 def test_the_latest_of_two_terms_is_read():
     before = scraped("n2", 4, follower=3, candidate=9, leader=1)
     both = before + scraped("n2", 5).replace(b'cluster=""', b'cluster="vault-cluster-a2652eb0"')

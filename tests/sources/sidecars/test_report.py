@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import (
     MemberLog,
     Report,
     ReportedAbsence,
+    ReportedGap,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
@@ -104,6 +105,8 @@ REPORT = Report(
             WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5, late=7.0
         ),
         step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
+        gaps=(ReportedGap("n2", 12.5, is_restart=True),),
+        database_size=4096,
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -231,6 +234,8 @@ BODY = {
             "busy": 0.25,
             "to_leader_seconds": 0.002,
         },
+        "gaps": [{"id": "n2", "age_seconds": 12.5, "is_restart": True}],
+        "database_size_bytes": 4096,
     },
     "roster": {
         "size": 3,

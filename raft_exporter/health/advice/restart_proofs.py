@@ -1,0 +1,160 @@
+"""The proofs that a restart needs. The lists at the end of this module are the rules of ``safe-to-restart``.
+
+Each proof is a function that yields nothing if the proof holds, and otherwise the reasons for the refusal.
+docs/operations.md has the same list for users, under "What a yes proves".
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Final, TypeAlias
+
+from raft_exporter.cluster.evidence import Sign
+from raft_exporter.health.advice.restart_question import RestartQuestion
+from raft_exporter.health.advice.restart_quorum import quorum_remains
+from raft_exporter.health.checks.causes import of_failure
+from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.checks.connections import LOOPBACK
+from raft_exporter.health.checks.needs import LEADERS_REPORT
+from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, SEAL_FAILING
+from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
+from raft_exporter.health.inputs.signs import Failure
+from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.write_sentences import STILL_SLOW
+
+Proof: TypeAlias = Callable[[RestartQuestion], Iterator[str]]
+
+_CANT_COME_BACK: Final = (
+    (Sign.SNAPSHOTS_DELETED, LOG_GROWING, SNAPSHOTS_DELETED),
+    (Sign.NO_ROOM_FOR_SNAPSHOT, DISK_FULL_SOON, NO_ROOM),
+)
+"""Each sign that a server could not come back, with the check and the cause of its ticket."""
+_SOURCES_OF_LEADER: Final = "node", "observer", "telemetry"
+_OR_DOCTOR: Final = "After an election, this ends by itself. If it lasts, run raft-exporter doctor."
+
+
+def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that auto-unseal works, if the server has it. Otherwise, the server may stay sealed."""
+    problems = (*asked.verdict.problems, *asked.verdict.pending)
+    lacks_leaders_report = LEADERS_REPORT in asked.health.findings.cant_tell.missing_sources
+    if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
+        yield f"{asked.worded(failing).summary} A server that restarts can't unseal."
+    elif asked.health.sidecar.auto_unseal and lacks_leaders_report:
+        yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
+
+
+def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that the server's own sidecar sees nothing that would keep it from returning.
+
+    The sign counts at once, before its ticket is due. The ticket still counts if that sidecar has stopped.
+    """
+    if asked.is_repair:
+        return
+    received = asked.verdict.vote.recent.get(asked.peer)
+    signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
+    tickets = [each for each in asked.verdict.problems if each.peer == asked.peer and not each.disabled]
+    for sign, check, cause in _CANT_COME_BACK:
+        is_seen = (asked.peer, sign) in signs and check.name not in disabled
+        if is_seen or any(ticket.present.cause is cause for ticket in tickets):
+            yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
+
+
+def _may_stop_leading(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that the server is not a leader with a loopback address.
+
+    Each successor would send the heartbeats for that address to itself, and so step down at once.
+    """
+    may_lead = asked.verdict.leader in {asked.peer, None} and asked.verdict.has_leader is not False
+    if may_lead and asked.peer in asked.state.identities.at_loopback and not asked.is_first:
+        yield _about_peer(asked).text(f"{LOOPBACK.summary} No other leader may last. {LOOPBACK.step}")
+
+
+def _can_reconnect(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that no certificate is invalid. Only the connections that are already open work with one."""
+    for problem in asked.verdict.problems:
+        if problem.cause in of_failure(Failure.INVALID_CERTIFICATE):
+            yield f"{asked.worded(problem).summary} A server that restarts can't reconnect."
+            return
+
+
+def _is_not_leaderless(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that no election is going on, which the restart could prolong."""
+    if asked.verdict.has_leader is False:
+        yield "The cluster has no leader."
+
+
+def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that no problem forbids the restart, and that the write probes do not fail.
+
+    A voter that is missing is exempt, because its restart may end the problem.
+    """
+    if asked.verdict.voters[asked.peer].absence:
+        return
+    problems = (each for each in asked.verdict.problems if each.peer != asked.peer)
+    writes = asked.verdict.writes
+    if forbidding := next(filter(_forbids_other_restarts, problems), None):
+        yield asked.worded(forbidding).title
+    elif writes.probes.fail:
+        yield "The write probes fail through most servers. Find the cause first."
+    elif writes.probes.suspected_since is not None:
+        yield "No write probe works, so writes may be blocked. Find the cause first."
+    elif writes.inference.work and writes.probes.lack_quick_write and not writes.work:
+        yield STILL_SLOW
+
+
+def _writes_work(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that there is a leader, and that writes work.
+
+    The proof is not needed if no source could ever give it, if the voter confirms no writes anyway, or if it
+    is the leader whose fault blocks them.
+    """
+    verdict, voter = asked.verdict, asked.verdict.voters[asked.peer]
+    is_at_fault = any(each.peer == asked.peer and each.check.affects_writes for each in verdict.problems)
+    if is_at_fault or (voter.absence and not voter.takes_part) or never_sees_leader(asked):
+        return
+    if not verdict.has_leader:
+        yield f"The sidecar can't tell which server is the leader. {_OR_DOCTOR}"
+    elif not verdict.writes.work:
+        yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
+
+
+def never_sees_leader(asked: RestartQuestion) -> bool:
+    """Return whether the leader is unknown because no sidecar has a source for it, as with probes alone.
+
+    A source that has failed, such as an API that rejects the token, could have named the leader.
+    """
+    state, status = asked.state, asked.state.node.status
+    if asked.verdict.has_leader is not None or (status is not None and status.leader_id is not None):
+        return False
+    if any(state.inputs.up.get(source) is False for source in _SOURCES_OF_LEADER):
+        return False
+    return not any(
+        received.leader or received.report.api_down or (peer, Sign.TOKEN_REFUSED) in received.assessment.signs
+        for peer, received in asked.verdict.vote.recent.items()
+    )
+
+
+def _forbids_other_restarts(problem: Problem) -> bool:
+    """Return whether only the members that a problem is about may restart while it lasts."""
+    check = problem.check
+    if problem.restart is Restart.NO_OTHER:
+        # Turning a check off accepts its problem, but can't make up for a missing leader or voter.
+        return not problem.disabled or check.affects_writes or check.meaning.about_voters
+    # No sidecar can tell whether an unverified problem has ended. Such a problem does not claim that writes
+    # are blocked, but they still may be.
+    if problem.phase is Phase.UNVERIFIED:
+        return bool(check.blocks_writes(problem.cause))
+    return bool(problem.blocks_writes)
+
+
+def _about_peer(asked: RestartQuestion) -> TemplateContext:
+    return TemplateContext.of(asked.state.members, asked.state.name_of, asked.health.sidecar, [asked.peer])
+
+
+OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (_can_unseal, _can_come_back, _may_stop_leading)
+"""The proofs about the server itself. A server that is down needs none of them."""
+OF_REPAIR: Final[tuple[Proof, ...]] = (_can_reconnect, _is_not_leaderless, quorum_remains)
+"""The proofs about the cluster, for a voter that seems lost, or for a leader that blocks writes."""
+OF_WORKING_VOTER: Final[tuple[Proof, ...]] = (*OF_REPAIR, _no_problem_forbids, _writes_work)
+"""The proofs about the cluster, for any other voter."""

@@ -1,0 +1,181 @@
+"""The proof that the other voters keep the quorum while one voter restarts.
+
+A voter is part of that proof if it counts now, has kept up for a while, has no problem, and accepts new
+connections from the others. ``restart_proofs.py`` has the other proofs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from raft_exporter.cluster.reports import ReceivedReport
+from raft_exporter.health.advice.restart_question import RestartQuestion
+from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.checks.needs import LOGS
+from raft_exporter.health.voters import participation
+from raft_exporter.health.voters.dropouts import AFTER_RESTART, probations
+from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
+
+_CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
+_RETURNING: Final = frozenset({Absence.RECOVERING, Absence.CATCHING_UP})
+
+
+class _Doubt(NamedTuple):
+    """Why the cluster can't rely on a voter during the restart."""
+
+    sentence: str
+    ends_by_itself: bool = False
+
+
+def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
+    """Yield the reasons why too few other voters are known to work while the voter restarts.
+
+    A cluster of five or more voters needs one working voter more than its quorum, unless the restart is a
+    repair.
+    """
+    state, quorum = asked.state, asked.verdict.quorum
+    if quorum is None:
+        yield "The sidecar does not know the members of the cluster."
+        return
+    doubts = _doubts(asked)
+    counting = [other for other in asked.others if other not in doubts]
+    needs_spare = quorum.voters >= 5 and not asked.is_repair
+    needed = quorum.quorum + 1 if needs_spare else quorum.quorum
+    if len(counting) >= needed:
+        yield from _missing_evidence(asked, counting, needed, quorum.quorum)
+    elif state.node.id in asked.health.findings.links.diagnosis.outgoing:
+        yield f"This node {_CANT_CONNECT}. Ask the sidecar of another node."
+    else:
+        yield from (doubt.sentence for doubt in doubts.values())
+        yield _consequence(asked, counting, quorum.quorum)
+        returning = [other for other, doubt in doubts.items() if doubt.ends_by_itself]
+        if len(counting) + len(returning) >= needed:
+            yield f"This ends by itself, if nothing else goes wrong with {state.names_of(returning)}."
+
+
+def _consequence(asked: RestartQuestion, counting: Sequence[str], quorum: int) -> str:
+    during = f"While {asked.name} restarts"
+    if len(counting) >= quorum:
+        return f"{during}, one more failure stops writes."
+    # A voter that is in doubt can still work, for example if one of its links fails in one direction.
+    possible = sum(other in counting or asked.verdict.voters[other].takes_part for other in asked.others)
+    return f"{during}, the cluster {'may lose its' if possible >= quorum else 'has no'} quorum."
+
+
+def _doubts(asked: RestartQuestion) -> dict[str, _Doubt]:
+    """Return the other voters on which the cluster can't rely during the restart.
+
+    A repair must not wait, so only the voters' present state counts for it.
+    """
+    # A problem keeps firing for some seconds after a voter's return, so a probation is the better reason.
+    of_history = {} if asked.is_repair else {**_with_problem(asked), **_on_probation(asked)}
+    doubts = {}
+    for other in asked.others:
+        if why := _present_doubt(asked, other):
+            is_returning = asked.verdict.voters[other].absence in _RETURNING
+            doubts[other] = _Doubt(f"{asked.state.name_of(other)} {why}.", is_returning)
+        elif other in of_history:
+            doubts[other] = of_history[other]
+    return doubts
+
+
+def _present_doubt(asked: RestartQuestion, other: str) -> str:
+    """Return what is wrong with the voter ``other`` now, as the rest of a sentence. Empty if nothing is."""
+    voters, member = asked.verdict.voters, asked.state.members[other]
+    evidence, at_fault = member.evidence, asked.health.findings.links.diagnosis.outgoing
+    if other in at_fault:
+        return _CANT_CONNECT
+    if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
+        return voters[other].why
+    if evidence.unanswered or evidence.refusals:
+        return "has not answered the last probe"
+    if evidence.portless and member.has_silent_sidecar:
+        return "has no port to probe, and its sidecar does not answer"
+    remaining = asked.verdict.vote.cannot_connect(other) - {asked.peer, *at_fault}
+    cut_off = {voter for voter in remaining if voters[voter].takes_part}
+    return f"is unreachable from {asked.state.names_of(cut_off)}" if cut_off else ""
+
+
+def _with_problem(asked: RestartQuestion) -> dict[str, _Doubt]:
+    """Return the members with a problem whose check says that they do not count."""
+    return {
+        problem.peer: _Doubt(asked.worded(problem).summary)
+        for problem in reversed(asked.verdict.problems)
+        if problem.check.restart is Restart.NOT_COUNTED and not problem.disabled
+    }
+
+
+def _on_probation(asked: RestartQuestion) -> dict[str, _Doubt]:
+    """Return the voters that have not kept up for long enough since a restart or a dropout.
+
+    The last report of a sidecar that has stopped counts too: the death of a witness repairs nothing. The
+    sidecars of non-voters do not count, because the quorum needs none of their links.
+    """
+    state, voters = asked.state, [asked.peer, *asked.others]
+    reports: Mapping[str, ReceivedReport] = {**state.reports.latest(), **asked.verdict.vote.recent}
+    of_voters = [reports[voter] for voter in voters if voter in reports]
+    doubts = {}
+    for peer, probation in probations(of_voters, voters, asked.now).items():
+        what = "has just restarted" if probation.seconds == AFTER_RESTART else "has dropped out recently"
+        sentence = f"{state.name_of(peer)} {what}, and must first keep up for {probation.seconds:g} s."
+        doubts[peer] = _Doubt(sentence, ends_by_itself=True)
+    return doubts
+
+
+def _missing_evidence(
+    asked: RestartQuestion, counting: Sequence[str], needed: int, quorum: int
+) -> Iterator[str]:
+    """Yield a reason if the sidecar lacks evidence about the ``counting`` voters, which seem to work.
+
+    It must see how far the log is behind for at least ``needed`` of them. And if the sidecars exchange
+    reports, these must show that ``quorum`` of the voters can reach each other.
+    """
+    state, health = asked.state, asked.health
+    # A voter whose lag is unknown may be behind, and so does not count. That rule applies only while writes
+    # may work: while they are blocked, there are no new entries that the voter could miss.
+    may_write = asked.verdict.writes.inference.work is not False
+    without_log = [voter for voter in counting if health.log.behind.get(voter) is None and may_write]
+    if len(counting) - len(without_log) < needed:
+        lacks_setting = LOGS in health.missing_sources
+        how = " Run raft-exporter doctor: it names the missing setting." if lacks_setting else ""
+        yield f"The sidecar can't see the log of {state.names_of(without_log)}, so it may be behind.{how}"
+    elif health.sidecar.uses_reports and not _are_connected(asked, counting, quorum):
+        yield (
+            f"The sidecar can't tell whether {state.names_of(counting)} reach each other: it has no "
+            "report from them that shows it. Ask the sidecar of one of them."
+        )
+
+
+def _are_connected(asked: RestartQuestion, voters: Sequence[str], quorum: int) -> bool:
+    """Return whether the reports show that a quorum of these voters can reach each other.
+
+    The proof is the report of one voter's sidecar. It must state for ``quorum`` of the ``voters``, its own
+    node included, whether they work. For example, with a quorum of 2, it is enough that n1's sidecar knows
+    the state of n2.
+    """
+    return any(len(asked.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
+
+
+def unchecked_links(asked: RestartQuestion) -> str:
+    """Return a caveat if a yes only assumes that the other voters can reach each other.
+
+    If reports are turned off, the sidecar sees only the connections of its own node. So when that node
+    restarts, the connections between the other voters are untested, and the answer gets the caveat.
+
+    No caveat is needed if one of the other voters leads, and they all store the new entries. That proves
+    their connections to the leader. If the Raft addresses have no port to probe, only the leader's heartbeats
+    show that a link works, so the restart of the leader relies on links that nothing has tested.
+    """
+    state, others, leader = asked.state, asked.others, asked.verdict.leader
+    assumption = f"so this assumes that {state.names_of(others)} can reach each other."
+    if any(state.members[other].evidence.portless for other in others):
+        return f"The Raft addresses have no port, {assumption}" if asked.peer == leader else ""
+    if asked.health.sidecar.uses_reports or not state.members[asked.peer].is_voter:
+        return ""
+    if state.node.id in others:
+        return ""  # this sidecar probes the links from its own node, which stays
+    keep_up = all(
+        participation.stores_entries(state.members[other], asked.health.log, asked.now) for other in others
+    )
+    return "" if keep_up and leader in others else f"Reports are turned off, {assumption}"
