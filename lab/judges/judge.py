@@ -1,5 +1,6 @@
 """The rules of docs/development/examination.md. Each is a pure function of the history."""
 
+import re
 from dataclasses import dataclass
 from itertools import groupby
 from math import inf
@@ -24,6 +25,8 @@ _IN_FLIGHT = 15.0
 NOTIFIED_WITHIN = 60.0
 """Seconds after the first 30 s of an outage."""
 YES_WITHIN = 15.0
+KEEPS_UP = 90.0
+"""The most seconds for which a voter that has dropped out must keep up before another one may restart."""
 CATCH_UP = 20.0
 """Seconds after its return in which a follower can still be behind: the leader retries after up to 10 s."""
 ENDED_WITHIN = 270.0
@@ -325,7 +328,9 @@ def _undisturbed(history, span, after):
 
 def _refusals(history):
     for refusal in history.refusals:
-        healthy = _undisturbed(history, refusal, CATCH_UP)
+        # After a dropout, the refusal names the seconds for which the voter must first keep up.
+        waits = map(float, re.findall(r"must first keep up for (\d+) s", refusal.name))
+        healthy = _undisturbed(history, refusal, CATCH_UP + min(max(waits, default=0.0), KEEPS_UP))
         if healthy.ended - healthy.began >= YES_WITHIN:
             text = f"a healthy cluster got no yes within {YES_WITHIN:g} s: {refusal.name}"
             yield Violation(Rule.SAFE_IS_SAFE, refusal.began, text)

@@ -417,7 +417,7 @@ def loopback_address(exam):
     """The first server has a loopback address in the configuration, as after a migration. Others join it."""
     cluster, server = exam.cluster, shrink_to_one(exam)
     what = f"{server.name} gets a loopback address in the configuration"
-    with outage(exam, what, "loopback address.*not the leader.*safe-to-restart.*rejoin", server) as named:
+    with outage(exam, what, "loopback address.*Do not restart.*remove-peer.*rejoin", server) as named:
         server.stop(patience=30)
         peers = [{"id": server.raft_id, "address": f"127.0.0.1:{server.raft_port}", "non_voter": False}]
         (server.data / "raft" / "peers.json").write_text(json.dumps(peers))
@@ -430,8 +430,10 @@ def loopback_address(exam):
             exam.writer.add(other)
         began = time.time()
         named()
-        exam.say(f"transfer the leadership from {server.name}")
-        server.transfer_leadership(others[0])
+        if exam.command(server, "safe-to-restart").returncode == 0:
+            exam.complain("safe-to-restart allows the restart of a leader with a loopback address")
+        exam.say(f"remove {server.name} while it leads")
+        server.forget(server)
         require("another leader", lambda: any(each.leads() for each in others))
         server.stands_at = server.host
         rejoin(exam, server)

@@ -187,7 +187,7 @@ def _expect_lasting_page(exam, began, asked, working):
 
 
 def _expect_yes(exam):
-    if not exam.is_safe(exam.follower(), judge.CATCH_UP + judge.YES_WITHIN):
+    if not exam.is_safe(exam.follower(), judge.CATCH_UP + judge.KEEPS_UP + judge.YES_WITHIN):
         exam.complain("writes work, but no restart is safe")
 
 

@@ -97,7 +97,8 @@ class Site:
             self.on_workstation(distribute)
 
     def reboot_all(self):
-        (reboot,) = recipe("Reboot all hosts")
+        (script,) = recipe("Reboot all hosts")
+        _, reboot = script.strip().splitlines()  # the first line checks Consul's configuration
         for host in sorted(self.hosts, key=lambda host: self.servers_on(host)[0][1].leads()):
             for _, server in self.servers_on(host):
                 server.stop()  # this ends only its placeholder, which would delay the shutdown
