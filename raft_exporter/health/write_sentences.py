@@ -75,6 +75,8 @@ def present_state(writes: Writes, quorum: Quorum | None, *, following: int, size
         return WriteEffect.NONE_POSSIBLE if is_total else WriteEffect.MOST_FAIL
     if not writes.work or quorum is None:
         return WriteEffect.UNKNOWN
+    if writes.may_stop:
+        return WriteEffect.MAY_STOP
     working, seats = min(quorum.voters_online, following), max(quorum.voters, size)
     is_complete, may_lack_spare = working >= seats, quorum.voters_online <= quorum.quorum
     return joined(

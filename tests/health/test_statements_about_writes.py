@@ -210,3 +210,7 @@ def test_the_crashes_of_an_outage_open_no_ticket_but_two_further_ones_do():
     assert flapping(sidecars) == set()
     assert flapping(crash(sidecars, "n3")) == set()
     assert flapping(crash(sidecars, "n3")) == {"n3"}
+
+
+def test_the_views_have_the_same_sentence_as_that_page():
+    assert behind_a_sparing_firewall().view("n3").health.writes_text == "Writes work, but may stop."
