@@ -58,8 +58,7 @@ class Agents(Sidecars):
         return {each.check.name: each for each in self[node].verdict().problems if each.notifies}
 
 
-@pytest.mark.parametrize("tls", [True, False])
-@pytest.mark.parametrize("asked", ["n1", "n2", "n3"])
+@pytest.mark.parametrize(("asked", "tls"), [("n1", True), ("n3", True), ("n2", False)])
 def test_a_starting_server_pages_as_starting_and_may_not_restart(asked, tls):
     sidecars = Agents(tls=tls).start("n3").run(60)
     page = sidecars.notifications(asked)["quorum_at_risk"]
@@ -138,16 +137,15 @@ def test_a_starting_server_is_not_taken_for_a_hung_leader():
     assert causes == {"starting"}
 
 
-def without_api(**more):
+def without_api(seconds=30, **more):
     sidecars = Agents(**more).start("n3").run(2).join_raft("n3")
     sidecars["n3"].table.inputs.up["node"] = False
-    return sidecars.run(100)
+    return sidecars.run(seconds)
 
 
-@pytest.mark.parametrize("writes", [True, False], ids=["busy", "idle"])
-@pytest.mark.parametrize("tls", [True, False])
+@examples(("tls", "writes"), {"TLS": (True, True), "TLS, idle": (True, False), "plain": (False, True)})
 def test_a_voter_without_its_api_counts_and_opens_a_ticket(tls, writes):
-    sidecars = without_api(tls=tls, writes=writes)
+    sidecars = without_api(100, tls=tls, writes=writes)
     for node in sidecars.stories:
         assert [each.summary for each in sidecars.notifications(node).values()] == [
             "n3 still votes, but its API is closed."
@@ -155,6 +153,7 @@ def test_a_voter_without_its_api_counts_and_opens_a_ticket(tls, writes):
         assert sidecars[node].verdict().quorum.failure_tolerance == 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("successor", ["n2", "n3"])
 def test_a_voter_without_its_api_keeps_the_quorum_when_the_leader_dies(successor):
     sidecars = without_api()

@@ -46,6 +46,12 @@ def test_a_sealed_pod_that_the_others_report_claims_no_outage():
     assert story.verdict().unknown.startswith("vault-2 is sealed. Unseal vault-2")
 
 
+def test_a_server_that_has_marked_itself_as_removed_is_not_told_to_unseal():
+    text = new_pod(5, node_failure="removed", introduction=PresumedMember("n3", "vault-2")).verdict().unknown
+    assert text.startswith("vault-2 was removed from the cluster.")
+    assert "is sealed" not in text
+
+
 def test_the_first_unsealed_pod_points_to_the_others():
     story = new_pod(5, node_failure="", node_error="", profile=profile_of("vault"))
     assert story.verdict().unknown.endswith("check the other servers. Unseal those that are sealed.")

@@ -191,7 +191,7 @@ SNAPSHOT_LOOP: Final = Cause(
 )
 NOT_FOLLOWING: Final = Cause(
     "not_following",
-    f"{_SEE_LOGS} Check the network between them.",
+    f"{_SEE_LOGS} Check the network between them, and check for overload.",
     "{member} {is} not following the leader.",
     settles_in=REJOIN_TIME,
 )

@@ -295,6 +295,12 @@ async def test_it_must_also_prove_that_its_node_has_not_joined(tmp_path, secret)
     assert heard.probes[0].not_joined is bool(secret)
 
 
+@pytest.mark.parametrize("secret", [SECRET, None])
+async def test_it_must_also_prove_that_its_node_was_removed(tmp_path, secret):
+    heard = await fetch(without_report({"removed": True}, secret), 1, trust=trust(tmp_path, SECRET))
+    assert heard.probes[0].knows_removal is bool(secret)
+
+
 @pytest.mark.parametrize(
     ("cluster_id", "secret", "counts"), [("c-2", SECRET, True), ("c-2", None, False), (7, SECRET, False)]
 )
