@@ -72,6 +72,14 @@ def test_the_last_text_of_that_page_does_not_call_a_healthy_voter_recovering():
         assert series.problem.title == f"One more failure may stop writes. {CANT_CONNECT}"
 
 
+def test_the_next_election_surely_fails_if_the_other_follower_cannot_connect_to_that_voter_either():
+    sidecars = cannot_connect()
+    sidecars.blocked["n3", "n2"] = unreachable
+    found = page(sidecars.run(30), "n1", "quorum_at_risk")
+    assert found.title.startswith(f"One more failure stops writes. {CANT_CONNECT}")
+    assert list(found.present.members) == ["n2", "n3"]
+
+
 def test_a_non_voter_that_cannot_connect_does_not_page():
     sidecars = Sidecars(writes=True, non_voters=1)
     sidecars.block("n4", unreachable, ways=["out"])
