@@ -12,6 +12,21 @@
         fail_msg: Set raft_exporter_restart_service to the unit of the server, such as consul.
         quiet: true
 
+    # Vault has no check that passes beside a running server.
+    - name: Check the configuration of the server
+      become: true
+      vars:
+        raft_exporter_usual_checks:
+          consul: consul validate /etc/consul.d
+          nomad: nomad config validate /etc/nomad.d
+        raft_exporter_check: "{{ raft_exporter_restart_check | default(raft_exporter_usual_checks.get(raft_exporter_restart_service, '')) }}"
+      ansible.builtin.command:
+        cmd: "{{ raft_exporter_check }}"
+        # The usual check is skipped if the configuration is in another place.
+        removes: "{{ omit if raft_exporter_restart_check is defined else raft_exporter_check.split()[-1] }}"
+      when: raft_exporter_check | length > 0
+      changed_when: false
+
     - name: Ask the sidecars
       become: true
       ansible.builtin.command: raft-exporter safe-to-restart --wait {{ raft_exporter_restart_wait | default('10m') }}

@@ -61,7 +61,9 @@ def test_the_documented_loop_restarts_all_nodes(cluster, home):
         "RAFT_EXPORTER_SAFE_TO_RESTART_URL": sidecar.url,
     }
     subprocess.run(["sh", "-c", found.group(1)], env=environment, timeout=120, check=True)
-    restarted = done.read_text().splitlines()
+    commands = done.read_text().splitlines()
+    checked, restarted = commands[: len(cluster.nodes)], commands[len(cluster.nodes) :]
+    assert checked == [f"{each} sudo consul validate /etc/consul.d" for each in cluster.nodes]
     assert sorted(restarted) == [f"{each} sudo systemctl restart consul" for each in cluster.nodes]
     assert restarted[-1].startswith(cluster.leader().id)
 
