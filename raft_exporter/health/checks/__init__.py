@@ -8,7 +8,15 @@ from __future__ import annotations
 
 from typing import Final
 
-from raft_exporter.health.checks import leader, members, node, quorum, slow_writes, writes_unknown
+from raft_exporter.health.checks import (
+    certificates,
+    leader,
+    members,
+    node,
+    quorum,
+    slow_writes,
+    writes_unknown,
+)
 from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
@@ -43,7 +51,7 @@ CHECKS: Final = (
     node.SOURCE_DOWN,
     node.TOKEN_REFUSED,
     node.TOKEN_EXPIRING,
-    node.SIDECAR_CERTIFICATE,
+    certificates.SIDECAR_CERTIFICATE,
     node.STATE_UNKNOWN,
     node.CLOCK_DIFFERS,
     node.OBSERVATIONS_DROPPED,

@@ -15,6 +15,7 @@ from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes, snapshots
+from raft_exporter.health.checks.certificates import EXPIRED_CLIENT_CERTIFICATE
 from raft_exporter.health.checks.check import (
     Cause,
     CheckDelivery,
@@ -339,15 +340,6 @@ def servers_reject_certificates(inputs: CheckInput) -> bool:
     return has_witness and inputs.sidecar.profile.raft_uses_api_certificate
 
 
-_RENEW: Final = (
-    "Renew the certificate on {member}, and on each host with a copy (raft-exporter setup --replace tls). "
-    "raft-exporter doctor names the file."
-)
-_OWN_CERTIFICATE: Final = Cause(
-    "sidecar_certificate_expired", _RENEW, "The sidecar's certificate on {member} has expired."
-)
-
-
 _VOTES_WITHOUT_API: Final = Cause(
     "votes_without_api",
     "Run raft-exporter doctor on {member} to see the log, and compare the API's port with node.api.url. If "
@@ -372,7 +364,7 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
         # A server that is down or removed has an alert of its own.
         return
     if expired := inputs.sidecar.expired_api_file:
-        yield Finding(cause=_OWN_CERTIFICATE, detail=expired.when(inputs.sidecar.unix_time))
+        yield Finding(cause=EXPIRED_CLIENT_CERTIFICATE, detail=expired.when(inputs.sidecar.unix_time))
     elif cause := _BAD_CERTIFICATES.get(inputs.sidecar.api_sign):
         if servers_reject_certificates(inputs):
             cause = _REJECTED_BY_SERVERS[inputs.sidecar.api_sign]
@@ -401,7 +393,7 @@ SOURCE_DOWN: Final = HealthCheck(
         *_API_FAILURES.values(),
         *_BAD_CERTIFICATES.values(),
         *_REJECTED_BY_SERVERS.values(),
-        _OWN_CERTIFICATE,
+        EXPIRED_CLIENT_CERTIFICATE,
         _VOTES_WITHOUT_API,
     ),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
@@ -500,31 +492,20 @@ TOKEN_EXPIRING: Final = HealthCheck(
 )
 
 
-def _sidecar_certificate(inputs: CheckInput) -> Iterator[Finding]:
-    now = inputs.sidecar.unix_time
-    if due := [file for file in inputs.sidecar.certificate_files if file.is_due(now)]:
-        yield Finding(detail=min(due, key=lambda file: file.certificate.unix_end).when(now))
-
-
-SIDECAR_CERTIFICATE: Final = HealthCheck(
-    name="sidecar_certificate",
-    alert="RaftExporterCertificateExpiring",
-    severity=Severity.WARNING,
-    restart=Restart.ANY,
-    raise_after=seconds(60),
-    summary="The sidecar's certificate on {member} is due for renewal.",
-    solved="The sidecar's certificate on {member} was due for renewal.",
-    step=_RENEW,
-    condition=_sidecar_certificate,
-    subject=Subject.NODE,
-    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
-)
-
 _SIDECAR_SILENT: Final = Cause(
     "sidecar_silent",
     "Start the other sidecar if it has stopped. Otherwise, check the firewall between it and {member}.",
     "The sidecar on {member} gets no reports from another one, so it can't see all members.",
 )
+
+
+_PARTLY_ENCRYPTED: Final = Cause(
+    "partly_encrypted",
+    "On each host without TLS, run setup again, with --tls-dir and the join file of a host that has TLS.",
+    "Only some sidecars use TLS, so the one on {member} can't see all members.",
+)
+_CONVERSION_TIME: Final = 3600.0
+"""Seconds for which a cluster may get TLS host by host, before a ticket says that the work is unfinished."""
 
 
 def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
@@ -562,7 +543,11 @@ def _state_unknown(inputs: CheckInput) -> Iterator[Finding]:
         yield Finding(detail="It does not know the members of the cluster.")
         return
     unknown = {peer: member for peer, member in inputs.failing.items() if _is_unexplained(inputs, peer)}
-    if unknown and all(member.has_silent_sidecar for member in unknown.values()):
+    # One such member is enough for the longer wait, because the next one's sidecar restarts meanwhile.
+    if converting := unknown.keys() & inputs.sidecar.other_scheme:
+        detail = f"It gets no reports from {inputs.state.names_of(converting)}."
+        yield Finding(cause=_PARTLY_ENCRYPTED, detail=detail, raise_after=_CONVERSION_TIME)
+    elif unknown and all(member.has_silent_sidecar for member in unknown.values()):
         yield Finding(cause=_SIDECAR_SILENT, detail=f"It is the one on {inputs.state.names_of(unknown)}.")
     elif unknown:
         others = [
@@ -591,7 +576,7 @@ STATE_UNKNOWN: Final = HealthCheck(
     solved="The sidecar on {member} could not see all members.",
     step="Run raft-exporter doctor on {member}. It names the missing or wrong setting.",
     condition=_state_unknown,
-    causes=(_SIDECAR_SILENT,),
+    causes=(_SIDECAR_SILENT, _PARTLY_ENCRYPTED),
     subject=Subject.NODE,
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),

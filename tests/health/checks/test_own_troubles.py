@@ -74,6 +74,19 @@ def test_the_ticket_beside_a_silent_sidecar_names_it_and_ends_at_once(outcome):
     assert not story.health.exported.series
 
 
+def test_a_conversion_to_tls_gets_a_ticket_only_if_it_stays_unfinished(monkeypatch):
+    monkeypatch.setattr("raft_exporter.health.checks.node._CONVERSION_TIME", 100.0)
+    story = Story()
+    ports = leading(), probe("n1"), probe("n2", Outcome.BAD_ANSWER), probe("n3", Outcome.BAD_ANSWER)
+    story.run(5.0, *ports, fetched("n2"), fetched("n3"))
+    story.sidecar, n3 = SidecarStatus(other_scheme=frozenset({"n3"})), fetched("n3", Outcome.BAD_ANSWER, None)
+    story.run(80.0, *ports, fetched("n2"), n3, every=1.0)
+    story.run(90.0, *ports, fetched("n2", Outcome.REFUSED), n3, every=1.0)  # the next sidecar restarts
+    assert not story.names()
+    story.run(125.0, *ports, fetched("n2"), n3, every=1.0)
+    assert names_all(" ".join(texts(story)["state_unknown"]), "Only some sidecars use TLS", "n3")
+
+
 def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for_a_new_ca():
     story = Story()
     story.run(5.0, leading(), *ALL)

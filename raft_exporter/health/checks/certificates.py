@@ -1,0 +1,128 @@
+"""The check of the TLS files that a sidecar uses: its own certificate, its client certificates, and its CAs.
+
+The certificates of the servers have their own check, in ``members.py``.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import expires_soon
+from raft_exporter.health.checks.check import (
+    Cause,
+    CheckDetection,
+    CheckInput,
+    Finding,
+    HealthCheck,
+    Restart,
+    Severity,
+    Subject,
+    seconds,
+)
+from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
+
+_RAISE_AFTER: Final = 60.0
+_TURN: Final = 10.0
+"""Seconds by which each sidecar reports a CA later than the sidecar before it, in the order of their ids."""
+
+_RENEW_CLIENT: Final = (
+    "Renew the certificate on {member}, and on each host with a copy (raft-exporter setup --replace tls). "
+    "raft-exporter doctor names the file."
+)
+EXPIRED_CLIENT_CERTIFICATE: Final = Cause(
+    "sidecar_certificate_expired", _RENEW_CLIENT, "The sidecar's certificate on {member} has expired."
+)
+_SERVED: Final = Cause(
+    "served",
+    "Renew the sidecar's certificate and key on {member}, or repair the program that renews them. The "
+    "sidecar loads the new files by itself.",
+)
+_SERVED_EXPIRED: Final = replace(_SERVED, name="served_expired", summary=EXPIRED_CLIENT_CERTIFICATE.summary)
+_CLUSTER_CA: Final = Cause(
+    "cluster_ca",
+    "Add a new CA beside the old one on all servers, clients and sidecars (raft-exporter setup --replace "
+    "tls). Only then give the servers and clients certificates from the new CA.",
+    "The cluster's CA is due for replacement.",
+)
+_MONITORING_CA: Final = Cause(
+    "monitoring_ca",
+    "Add a new CA beside the old one in that file on all hosts, and in Prometheus. Only then issue "
+    "certificates from the new CA.",
+    "The CA for the monitoring is due for replacement.",
+)
+_URGENT: Final = {
+    cause: replace(cause, name=f"{cause.name}_urgent") for cause in (_CLUSTER_CA, _MONITORING_CA)
+}
+"""The causes for a CA's last days. So a ticket about a later CA on another host can't hide an earlier one."""
+
+_SERVERS: Final = "clients can't connect to the servers"
+_SERVERS_AND_RAFT: Final = "the servers can't connect to each other, and clients can't connect to them"
+_MONITORING: Final = {
+    "reports.tls.ca_file": "the sidecars can't exchange reports, and Prometheus can't scrape them",
+    "alertmanager.tls.ca_file": "the sidecars can't send alerts to Alertmanager",
+}
+
+
+def _sidecar_certificate(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding about the file that expires first, among those that are due.
+
+    Many CAs limit a certificate to their own expiry. The finding is then about the CA, because renewing the
+    certificate would not help.
+    """
+    now = inputs.sidecar.unix_time
+    due = [file for file in inputs.sidecar.certificate_files if file.is_due(now)]
+    if not due:
+        return
+    file = min(due, key=lambda each: (each.certificate.unix_end, each.purpose is not Purpose.CA))
+    if file.purpose is Purpose.CA:
+        yield from _authority(inputs, [each for each in due if each.certificate == file.certificate])
+    elif file.purpose is Purpose.SERVED:
+        cause = _SERVED if file.certificate.unix_end > now else _SERVED_EXPIRED
+        effect = "Without a valid one, Prometheus and the other sidecars can't connect to this sidecar."
+        yield Finding(cause=cause, detail=f"{file.when(now)} {effect}")
+    else:
+        yield Finding(detail=file.when(now))
+
+
+def _authority(inputs: CheckInput, files: Sequence[CertificateFile]) -> Iterator[Finding]:
+    """Yield a finding about the CA in ``files``, unless another sidecar already reports it.
+
+    All hosts have the same CA, so all sidecars notice its expiry at the same moment. They take turns to get
+    one ticket: n1 reports it after 60 s. n2 would after 70 s, but has n1's report by then.
+    """
+    now, certificate = inputs.sidecar.unix_time, files[0].certificate
+    of_cluster = [each for each in files if each.key not in _MONITORING]
+    cause = _CLUSTER_CA if of_cluster else _MONITORING_CA
+    if expires_soon(certificate.unix_end - now, certificate.lifetime):
+        cause = _URGENT[cause]
+    for peer, received in inputs.voter_input.credible.items():
+        if (SIDECAR_CERTIFICATE.name, peer, cause.name) in received.report.causes:
+            return
+    servers = _SERVERS_AND_RAFT if inputs.sidecar.profile.raft_uses_api_certificate else _SERVERS
+    first, *more = dict.fromkeys(_MONITORING.get(each.key, servers) for each in files)
+    effects = " ".join([f"Without a valid CA, {first}.", *(f"Also, {each}." for each in more)])
+    turn = sum(peer < (inputs.state.node.id or "") for peer in inputs.state.members)
+    yield Finding(
+        cause=cause,
+        detail=f"{(of_cluster or files)[0].when(now)} {effects}",
+        raise_after=_RAISE_AFTER + turn * _TURN,
+    )
+
+
+SIDECAR_CERTIFICATE: Final[HealthCheck] = HealthCheck(
+    name="sidecar_certificate",
+    alert="RaftExporterCertificateExpiring",
+    severity=Severity.WARNING,
+    restart=Restart.ANY,
+    raise_after=seconds(_RAISE_AFTER),
+    summary="The sidecar's certificate on {member} is due for renewal.",
+    solved="A certificate or CA of the sidecar on {member} was due for renewal.",
+    step=_RENEW_CLIENT,
+    condition=_sidecar_certificate,
+    subject=Subject.NODE,
+    causes=(_SERVED, _SERVED_EXPIRED, *_URGENT, *_URGENT.values()),
+    detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
+)
