@@ -24,6 +24,8 @@ _log = logging.getLogger(__name__)
 
 _CHECK_SECONDS: Final = 5.0
 """Time between two checks for changed files."""
+_TOLERATED_CHECKS: Final = 6
+"""How many checks in a row may find unusable files, before the reload counts as failed."""
 
 
 class Reloads(Struct, frozen=True):
@@ -107,9 +109,9 @@ class Reloader:
 
         If ``apply`` fails, it is retried at a later poll, and the same error is logged only once. Such a
         failure is often temporary, because files such as a certificate and its key are replaced one after the
-        other.
+        other. So it counts as a failed reload, which opens a ticket, only if it lasts for 30 s.
         """
-        logged = ""
+        logged, failures = "", 0
         while True:
             await asyncio.sleep(_CHECK_SECONDS)
             try:
@@ -121,11 +123,14 @@ class Reloader:
                             await self._apply(self._config)
                         self._succeeded(_Failure.NAMED_FILES, _Failure.WATCHED_FILES)
                 self._failures.discard(_Failure.WATCHED_FILES)
-                logged = ""
+                logged, failures = "", 0
             except Exception as error:
+                failures += 1
+                if failures > _TOLERATED_CHECKS:
+                    self._failures.add(_Failure.WATCHED_FILES)
                 if (reason := _reason(error)) != logged:
                     logged = reason
-                    self._failed(_Failure.WATCHED_FILES, reason)
+                    _log_failure(reason)
 
     def _succeeded(self, *ended: _Failure) -> None:
         self._failures.difference_update(ended)
@@ -135,7 +140,11 @@ class Reloader:
 
     def _failed(self, failure: _Failure, reason: str) -> None:
         self._failures.add(failure)
-        event(_log, logging.ERROR, "reload failed, keeping previous configuration", error=reason)
+        _log_failure(reason)
+
+
+def _log_failure(reason: str) -> None:
+    event(_log, logging.ERROR, "reload failed, keeping previous configuration", error=reason)
 
 
 def _with_reloadable_keys(running: Config, new: Config) -> Config:

@@ -291,7 +291,7 @@ async def test_a_changed_web_configuration_is_used_and_an_invalid_one_is_logged_
         assert (await accepts(it, "first"), await accepts(it, "second")) == (False, True)
         write_users(file, "nothing")
         read = load.call_count
-        await until(lambda: load.call_count >= read + 5)
+        await until(lambda: load.call_count >= read + 9)
         assert caplog.messages.count("reload failed, keeping previous configuration") == 1
         assert not it.sidecar._reloader.reloads.successful
         assert await accepts(it, "second")
@@ -352,6 +352,22 @@ async def test_changed_files_are_used_while_all_name_lookups_hang(file, monkeypa
         await it.to(policy=Policy(rise_span=9.0))
         answered.set()
         await asyncio.gather(*lookups)
+
+
+async def test_files_that_are_unusable_only_for_a_moment_are_no_failed_reload(monkeypatch):
+    monkeypatch.setattr(reloader, "_CHECK_SECONDS", 0.0)
+    usable, results = [False] * 6 + [True] + [False] * 8, []
+
+    async def apply(_: Config) -> None:
+        results.append(watcher.reloads.successful)
+        if len(results) > len(usable) or not usable[len(results) - 1]:
+            raise StartError("the key does not match")
+
+    watcher = Reloader(Config(), Config, apply, lambda: 0.0)
+    watching = asyncio.create_task(watcher.watch(lambda: True, apply))
+    await until(lambda: len(results) >= len(usable))
+    watching.cancel()
+    assert results[: len(usable)] == [True] * 14 + [False]
 
 
 async def test_the_check_for_changed_files_survives_every_error(monkeypatch, caplog):
