@@ -13,11 +13,13 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
+from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.dropouts import AFTER_RESTART, probations
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
+_UNTRUSTED: Final = signs_of(Failure.UNTRUSTED_CERTIFICATE)
 _RETURNING: Final = frozenset({Absence.RECOVERING, Absence.CATCHING_UP})
 
 
@@ -90,11 +92,22 @@ def _present_doubt(asked: RestartQuestion, other: str) -> str:
         return voters[other].why
     if evidence.unanswered or evidence.refusals:
         return "has not answered the last probe"
+    if _has_odd_certificate(asked, other):
+        return "has a certificate on its Raft port that the probes do not trust"
     if evidence.portless and member.has_silent_sidecar:
         return "has no port to probe, and its sidecar does not answer"
     remaining = asked.verdict.vote.cannot_connect(other) - {asked.peer, *at_fault}
     cut_off = {voter for voter in remaining if voters[voter].takes_part}
     return f"is unreachable from {asked.state.names_of(cut_off)}" if cut_off else ""
+
+
+def _has_odd_certificate(asked: RestartQuestion, other: str) -> bool:
+    """Return whether the probes reject the certificate of a voter, which then works only on open connections.
+
+    If they reject those of all voters, the fault is in ``probe.tls``, and says nothing about the servers.
+    """
+    rejected = {each.server.id: each.probe_sign in _UNTRUSTED for each in asked.state.members.voters}
+    return rejected[other] and not all(rejected.values())
 
 
 def _with_problem(asked: RestartQuestion) -> dict[str, _Doubt]:

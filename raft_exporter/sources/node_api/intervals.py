@@ -49,6 +49,7 @@ A leader with two followers sends more than that, even with a HeartbeatTimeout o
 """
 _APPEND: Final = "raft.replication.appendEntries.rpc"
 """The leader's requests to one follower. Most are empty, so only the longest shows the follower's disk."""
+_FREE_PAGES: Final = "raft_storage.bolt.freelist.allocated_bytes"
 _LONGEST_APPEND: Final = 3_600_000.0
 """The milliseconds from which such a request is impossible."""
 _TAKEOVER: Final = 5.0
@@ -63,10 +64,28 @@ class _Sample(Struct, frozen=True, rename="pascal"):
     labels: dict[str, str] | None = None
 
 
+class _Gauge(Struct, frozen=True, rename="pascal"):
+    name: str
+    value: float | None = None
+    labels: dict[str, str] | None = None
+
+
 class _Interval(Struct, frozen=True, rename="pascal"):
     timestamp: str
     samples: tuple[_Sample, ...] | None = None
     counters: tuple[_Sample, ...] | None = None
+    gauges: tuple[_Gauge, ...] | None = None
+
+    @property
+    def free_pages(self) -> int | None:
+        """The bytes of the free pages in ``vault.db``. None if the interval lacks that gauge."""
+        sizes = (
+            int(each.value)
+            for each in self.gauges or ()
+            if each.name.endswith(_FREE_PAGES) and (each.labels or {}).get("database") == "fsm"
+            if each.value is not None and each.value >= 0
+        )
+        return max(sizes, default=None)
 
     @property
     def signs(self) -> Signs:
@@ -151,6 +170,8 @@ class Intervals:
         """
         self._main_loop = MainLoop()
         self._summary.restarted()
+        self.free_pages: int | None = None
+        """The bytes of the free pages in ``vault.db``, as of the last interval. None if that is unknown."""
         self._open: tuple[asyncio.Task[_Interval | _Failure], float] | None = None
         """The request whose answer has not been used yet, and the time at which it was sent."""
         self._timestamp = ""
@@ -201,7 +222,7 @@ class Intervals:
         before, self._asked_at = self._asked_at, sent_at
         if interval.timestamp == self._timestamp:
             return []
-        self._timestamp = interval.timestamp
+        self._timestamp, self.free_pages = interval.timestamp, interval.free_pages
         self._summary.add((interval.samples or ()) + (interval.counters or ()), _SECONDS, now)
         if before == NEVER:
             # Skip the first interval: it can be incomplete, and the time of its end is unknown.
@@ -220,7 +241,7 @@ class Intervals:
 
     def _pause(self, now: float, failure: _Failure) -> None:
         """Decide when to repeat a request that has failed."""
-        self._asked_at = NEVER
+        self._asked_at, self.free_pages = NEVER, None
         if failure is _Failure.TIMEOUT and self._timeouts < len(_AFTER_TIMEOUT):
             self._due = now + _AFTER_TIMEOUT[self._timeouts]
             self._timeouts += 1

@@ -575,7 +575,7 @@ class VaultAdapter(Adapter):
             address=own_address or self._moved_here()[1] or self._local_address,
             moved=self._moved,
             seal_fails=self._seal.fails,
-            free_pages=None if self._metrics is None else self._metrics.free_pages,
+            free_pages=self._intervals.free_pages if self._metrics is None else self._metrics.free_pages,
             future_voters=self._future_voters,
             version=version_or_empty(health.version),
             autopilot=() if self._autopilot is None or self._is_deposed else self._autopilot.health,

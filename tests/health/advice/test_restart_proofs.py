@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Server, ServerOpinion
+from raft_exporter.cluster.evidence import Outcome, Server, ServerOpinion, Sign
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck
 from tests.cluster.story import FIVE, probe, refused, unreachable
@@ -125,6 +125,15 @@ def test_a_voter_with_a_problem_does_not_count_unless_its_check_is_turned_off(si
     assert "term" in sidecars.advice("n1", "n3").reasons[0]
     assert sidecars.advice("n1", "n2").safe
     assert sidecars.configure(disabled=frozenset({"term_too_high"})).run(2).advice("n1", "n3").safe
+
+
+@pytest.mark.parametrize(
+    ("rejected", "released"), [("n2", {"n2"}), ("n1 n2 n3", {"n1", "n2", "n3"})], ids=["one", "all"]
+)
+def test_a_voter_whose_new_certificate_has_another_ca_does_not_count(sidecars, rejected, released):
+    for peer in rejected.split():
+        sidecars.answers_with[peer] = {"outcome": Outcome.BAD_ANSWER, "sign": Sign.OTHER_CA}
+    assert sidecars.run(40).released() == released
 
 
 def test_a_ticket_about_a_sidecar_has_no_bearing(sidecars):

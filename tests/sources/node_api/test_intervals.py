@@ -45,6 +45,16 @@ async def test_a_node_that_never_reports_its_main_loop_gives_no_evidence(counts)
         assert await asked(intervals, interval(number, **counts), 100 + 10 * number) == []
 
 
+async def test_the_free_pages_of_the_database_are_known_while_the_server_answers():
+    name, intervals = "vault.host.raft_storage.bolt.freelist.allocated_bytes", Intervals()
+    sizes = {"fsm": 2.4e8, "logstore": 9e9}
+    gauges = [{"Name": name, "Value": size, "Labels": {"database": each}} for each, size in sizes.items()]
+    await asked(intervals, interval(0) | {"Gauges": gauges}, 100)
+    assert intervals.free_pages == 240_000_000
+    await asked(intervals, {"errors": []}, 101)
+    assert intervals.free_pages is None
+
+
 async def timers_of(*samples):
     """Return the timers that an interval with these metrics gives. Each has a name, a count and a sum."""
     intervals = Intervals()
