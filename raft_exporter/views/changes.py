@@ -32,8 +32,11 @@ class Change(NamedTuple):
 
     @property
     def weight(self) -> tuple[bool, float]:
-        """The order in which changes are dropped from a short list: routine ones first, and then old ones."""
-        return self.is_fault or self.is_major, self.at
+        """The order in which changes are dropped from a short list: routine ones first, and then old ones.
+
+        What is wrong at present, such as a missing address, is no routine change.
+        """
+        return self.is_fault or self.is_major or self.at == NOW, self.at
 
 
 def cluster_changes(events: Sequence[Event], since: float) -> Iterator[Change]:
