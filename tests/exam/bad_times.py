@@ -97,15 +97,25 @@ def outages_recur(exam):
 
 def revoked_token(exam):
     """Without a token, the cluster is busy, then its leader's disk hangs, and then it is idle."""
-    cluster, began = exam.cluster, time.time()
-    exam.say("revoke the token of the sidecars")
-    with token_revoked(cluster), recorded(exam.history.revoked_tokens, cluster.servers):
+    began = time.time()
+    with _revoked(exam):
         _busy_without_token(exam)
-        _hung_without_token(exam)
-        _idle_without_token(exam)
-    exam.until_healthy()
+        watch = Watch(exam)
+        _hung_without_token(exam, watch)
+    watch.until_resolved()
+    watch.expect_pages(_UNKNOWN, "RaftLeaderUnresponsive")
+    _idle_without_token(exam)
     exam.rest()
     _print_messages(exam, began)
+
+
+@contextmanager
+def _revoked(exam):
+    """The new token at the end also ends the page, which would otherwise wait for five minutes of commits."""
+    exam.say("revoke the token of the sidecars")
+    with token_revoked(exam.cluster), recorded(exam.history.revoked_tokens, exam.cluster.servers):
+        yield
+    exam.say("give the sidecars a new token")
 
 
 def _busy_without_token(exam):
@@ -117,8 +127,8 @@ def _busy_without_token(exam):
         exam.complain(f"expected only RaftTokenRefused in a busy cluster, got {sorted(sent)}")
 
 
-def _hung_without_token(exam):
-    leader, asked, watch = exam.cluster.leader(), exam.follower(), Watch(exam)
+def _hung_without_token(exam, watch):
+    leader, asked = exam.cluster.leader(), exam.follower()
     exam.say(f"the disk of {leader.name} hangs")
     with exam.away(leader):
         with leader.disk.hanging():
@@ -127,23 +137,21 @@ def _hung_without_token(exam):
                 exam.complain(f"the sidecar of {asked.name} allows a restart")
         exam.cluster.repair()
         exam.until_healthy()
-    watch.until_resolved()
-    watch.expect_pages(_UNKNOWN, "RaftLeaderUnresponsive")
 
 
 def _idle_without_token(exam):
     """Only Consul answers a consistent read without a token. The others look like a hung leader."""
-    watch = Watch(exam)
+    has_sign = exam.cluster.kind.system == "consul"
     exam.say("no client writes")
-    with idle(exam):
-        if exam.cluster.kind.system == "consul":
+    with idle(exam), _revoked(exam):
+        watch = Watch(exam)
+        if has_sign:
             time.sleep(_BLIND_PAGE_WITHIN + exam.history.longer_scrape)
             exam.command(exam.follower(), "health")
-            watch.expect_pages()
-            return
-        _expect_blind_page(exam, watch)
+        else:
+            _expect_blind_page(exam, watch)
     watch.until_resolved()
-    watch.expect_pages(_UNKNOWN)
+    watch.expect_pages(*[] if has_sign else [_UNKNOWN])
 
 
 def permissions_lost(exam):
