@@ -113,6 +113,8 @@ def _without_tolerance(history):
     def is_at_risk(reading):
         announced = {span.name for span in history.maintenances if span.overlaps(reading.at, reading.at)}
         storing = len(reading.members - reading.missing)
+        if not storing and any(span.overlaps(reading.at, reading.at) for span in history.without_clients):
+            return False
         return bool(reading.missing - announced) and storing <= majority(
             len(reading.members - reading.removed)
         )

@@ -123,6 +123,8 @@ class History:
     """In the order of their ends."""
     idle: list[Span] = field(default_factory=list)
     """The times before a fault in which the writer had already stopped. They are no part of its pause."""
+    without_clients: list[Span] = field(default_factory=list)
+    """The whole times in which the writer was stopped. If no log grows then, that shows no fault."""
     steps: list[Step] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)

@@ -44,9 +44,11 @@ def idle(exam):
     exam.writer.close()
     time.sleep(_LAST_WRITES)
     exam.history.idle.append(Span("", began, time.time()))
+    exam.history.without_clients.append(stopped := Span("", began))
     try:
         yield
     finally:
+        stopped.ended = time.time()
         for server in exam.cluster.servers:
             exam.writer.add(server)
 

@@ -6,8 +6,8 @@ from types import SimpleNamespace
 import pytest
 
 from lab.judges.belief import Heard
-from lab.judges.emergencies import ongoing
-from lab.judges.history import Alert, Poll, Rule
+from lab.judges.emergencies import emergencies, ongoing
+from lab.judges.history import Alert, History, Poll, Replication, Rule
 from lab.judges.judge import violations
 from lab.timeline import Span
 from tests.exam.made_up_histories import END, SERVERS, broken, history, outage, page, readings, ticket
@@ -189,3 +189,12 @@ def test_a_leader_that_refuses_its_own_clients_may_page_while_the_others_write()
     messages = [heard("RaftLeaderUnresponsive", 120)]
     assert broken(history((("n1",), 100, 200), heard=messages)) == []
     assert broken(history(heard=messages)) == [Rule.LAST_MESSAGE_IS_TRUE]
+
+
+@pytest.mark.parametrize(
+    ("missing", "is_idle", "is_emergency"), [("abc", True, False), ("abc", False, True), ("a", True, True)]
+)
+def test_logs_that_all_stand_still_are_no_emergency_while_no_client_writes(missing, is_idle, is_emergency):
+    readings = [Replication(at, set("abc"), set(missing), set()) for at in range(0, 100, 2)]
+    history = History(replication=readings, without_clients=[Span("", 0, 100)] * is_idle)
+    assert bool(emergencies(history)) is is_emergency
