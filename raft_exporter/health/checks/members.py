@@ -85,10 +85,10 @@ def _in_state(inputs: CheckInput, states: Collection[State]) -> Iterator[Finding
         ):
             continue
         cause = None
-        if inputs.state.is_starting(peer, inputs.now):
-            cause = causes.STARTING
-        elif causes.may_lead(inputs, peer):
+        if causes.may_lead(inputs, peer):
             cause = causes.MAY_LEAD
+        elif inputs.state.is_starting(peer, inputs.now):
+            cause = causes.STARTING
         elif detected.state in {State.OFFLINE, State.RECOVERING}:
             cause = causes.why_offline(inputs, peer)
         elif detected.reason is Reason.MAIN_LOOP_SILENT:

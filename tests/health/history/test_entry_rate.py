@@ -1,6 +1,7 @@
 """The present and the usual rate of Raft's entries."""
 
 from raft_exporter.health.history.entry_rate import EntryRate
+from tests.health.sidecars import Sidecars
 
 
 def play(*phases):
@@ -19,6 +20,10 @@ def test_a_flood_that_slows_writes_never_becomes_usual():
 
 def test_a_new_sidecar_knows_no_usual_rate():
     assert play((30, 2, False)) == (2, None)
+
+
+def test_a_follower_measures_the_rate_of_the_cluster():
+    assert Sidecars(writes=True).run(8)["n2"].health.entries.present == 2
 
 
 def test_an_unknown_log_has_no_present_rate():
