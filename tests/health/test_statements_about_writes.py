@@ -167,6 +167,14 @@ def test_an_inferred_outage_is_taken_back_if_the_probes_have_worked_all_the_time
     assert (outages.last is not None, outages.present) == (is_counted, None)
 
 
+def test_the_last_message_of_a_sidecar_that_was_only_cut_off_states_no_outage():
+    sidecars = ProbingSidecars().run(10)
+    sidecars.block("n3", unreachable, reports=True)
+    assert series(sidecars.run(30), "n3", LOST).is_suspicion
+    sidecars.blocked, sidecars.deaf = {}, set()
+    assert series(sidecars.run(15), "n3", LOST).resolution == "Writes work. All voters work."
+
+
 def unknown_after_an_outage():
     """The quorum was lost. Its voters are back, but no source names a leader, and nothing commits."""
     sidecars = Sidecars()

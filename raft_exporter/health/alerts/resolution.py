@@ -69,9 +69,9 @@ def _writes_are_back(problem: Problem, outages: Sequence[Outage]) -> str:
     """Return that writes work again, with the length of the last of the ``outages`` that the alert covers.
 
     The text has no length if all sidecars have missed the start or the end, because any figure could be far
-    too short. If the page has said that writes still work, they are not back, but have never stopped.
+    too short. If neither the page nor the record has stated an outage, the text does not say "again".
     """
-    if not outages and problem.effect == WriteEffect.MAY_STOP:
+    if not outages and problem.effect in {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED}:
         return WriteEffect.WORK
     if not outages or not (outages[-1].has_start and outages[-1].has_end):
         return WriteEffect.WORK_AGAIN

@@ -39,6 +39,8 @@ class Outage:
     """
     is_measured: bool = False
     """Whether the write probes have shown the outage."""
+    is_confirmed: bool = False
+    """Whether the record has called writes blocked. If not, this sidecar has only suspected the outage."""
     is_over: bool = False
     has_exact_end: bool = False
     """Whether the write probes have shown both the outage and its end."""
@@ -97,9 +99,9 @@ class Outages:
             self._continue(measured_since, writes, woke_at, is_measured=True)
         elif (since := self._inferred_since(writes)) is not None:
             self._continue(since, writes, woke_at, is_measured=False)
-        elif (outage := self.present) and _is_refuted(outage, writes):
+        elif self.last and _is_refuted(self.last, writes):
             self._all.pop()
-        elif outage:
+        elif outage := self.present:
             _end_if_over(outage, writes)
         if probes.work and probes.worked:
             self._worked_at = max(self._worked_at, probes.worked[1])
@@ -162,12 +164,19 @@ class Outages:
             self._all.append(outage)
         outage.end, outage.is_over, outage.has_end = writes.at, False, True
         outage.is_measured |= is_measured
+        outage.is_confirmed |= writes.work is False
 
 
 def _is_refuted(outage: Outage, writes: Writes) -> bool:
-    """Return whether only a problem has shown an outage, and the probes have worked since before it."""
-    worked = writes.probes.worked
-    return writes.may_stop and not outage.is_measured and worked is not None and worked[0] <= outage.start
+    """Return whether an outage never was one, because a write probe has worked since before it.
+
+    That applies to an outage that only a problem has shown, as behind a firewall that spares the open
+    connections. It also applies to one that this sidecar has only suspected, as while it was cut off.
+    """
+    probes = writes.probes
+    is_inferred = writes.may_stop and not (outage.is_measured or outage.is_over)
+    has_worked = probes.work and probes.worked is not None and probes.worked[0] <= outage.start
+    return has_worked and (is_inferred or not outage.is_confirmed)
 
 
 def _end_if_over(outage: Outage, writes: Writes) -> None:
