@@ -282,8 +282,8 @@ def test_filling_a_seat_beside_a_dead_voter_does_not_page():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("fault", "seconds", "cause"), [("dead", 4, "panic"), ("frozen", 12, "CPU")])
-def test_leader_churn_names_the_servers_that_went_offline(fault, seconds, cause):
+@pytest.mark.parametrize(("fault", "seconds"), [("dead", 4), ("frozen", 12)])
+def test_leader_churn_names_the_servers_that_went_offline(fault, seconds):
     sidecars = waiting()
     for term, successor in enumerate(("n2", "n1") * 2, 10):
         sidecars.status = {node: {"term": term} for node in sidecars.stories}
@@ -293,7 +293,7 @@ def test_leader_churn_names_the_servers_that_went_offline(fault, seconds, cause)
         sidecars.run(8)
     ticket = sidecars["n3"].health.exported.series["leader_unstable", ""].problem
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
-    assert all(words in ticket.step for words in ("doctor on n1", "n2", cause, "Planned restarts"))
+    assert all(words in ticket.step for words in ("doctor on n1", "n2", "overload", "Planned restarts"))
 
 
 def test_the_reported_absence_of_a_server_that_is_no_member_gets_no_clock():

@@ -2,12 +2,13 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Role, WriteProbeState, WriteResult
+from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
 from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.writes import Inference, Writes, WriteState
-from raft_exporter.health.write_sentences import WriteEffect
-from tests.cluster.story import status, unreachable
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.write_sentences import WriteEffect, in_timeline
+from tests.cluster.story import Story, status, unreachable
 from tests.health.probing import alerts, only_sidecar, running
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
@@ -75,6 +76,33 @@ def test_single_commits_do_not_end_that_page_but_five_minutes_of_commits_do():
     assert series(sidecars.run(110), "n2", UNKNOWN).since == began
     sidecars.writes = True
     assert (pages(sidecars.run(295)), pages(sidecars.run(30))) == ({UNKNOWN}, set())
+
+
+def test_a_commit_is_enough_even_if_the_sidecar_sees_neither_the_leader_nor_the_voters():
+    story = Story()
+    story.sidecar = SidecarStatus(refused_token="The token is invalid.")
+    story.run(70, status(Role.UNKNOWN, None, None, commit_age=1.0), every=1.0)
+    assert "writes_unknown" not in story.names()
+    story.run(135, status(Role.UNKNOWN, None, None), every=1.0)
+    assert "writes_unknown" in story.names()
+
+
+def test_working_probes_allow_no_restart_while_the_leader_accepts_no_new_clients():
+    sidecars = ProbingSidecars().run(10).configure("n1", api_sign=Sign.NO_NEW_CONNECTIONS).run(15)
+    assert (pages(sidecars), writes(sidecars)) == ({UNRESPONSIVE}, {True})
+    assert sidecars.advice("n2", "n3").reasons == ("Writes work, but may stop. Repair the cause first.",)
+
+
+@pytest.mark.parametrize(
+    ("work", "row"),
+    [
+        (False, "writes are blocked for 20s"),
+        (None, "writes may be blocked for 20s: no sidecar sees a working leader"),
+        (True, "writes work again"),
+    ],
+)
+def test_the_timeline_of_a_report_says_blocked_only_with_proof(work, row):
+    assert in_timeline(work, "20s") == row
 
 
 def test_the_token_of_a_follower_hides_nothing():

@@ -21,7 +21,7 @@ from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.health.write_sentences import STILL_SLOW
+from raft_exporter.health.write_sentences import STILL_SLOW, WriteEffect
 
 Proof: TypeAlias = Callable[[RestartQuestion], Iterator[str]]
 
@@ -117,6 +117,8 @@ def _writes_work(asked: RestartQuestion) -> Iterator[str]:
         yield f"The sidecar can't tell which server is the leader. {_OR_DOCTOR}"
     elif not verdict.writes.work:
         yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
+    elif verdict.writes.may_stop:
+        yield f"{WriteEffect.MAY_STOP} Repair the cause first."
 
 
 def never_sees_leader(asked: RestartQuestion) -> bool:

@@ -123,11 +123,13 @@ def _on_probation(asked: RestartQuestion) -> dict[str, _Doubt]:
     """Return the voters that have not kept up for long enough since a restart or a dropout.
 
     The last report of a sidecar that has stopped counts too: the death of a witness repairs nothing. The
-    sidecars of non-voters do not count, because the quorum needs none of their links.
+    sidecars of non-voters do not count, because the quorum needs none of their links. Nor does the sidecar of
+    a voter that can't open connections, to which all others seem to drop out.
     """
     state, voters = asked.state, [asked.peer, *asked.others]
     reports: Mapping[str, ReceivedReport] = {**state.reports.latest(), **asked.verdict.vote.recent}
-    of_voters = [reports[voter] for voter in voters if voter in reports]
+    at_fault = asked.health.findings.links.diagnosis.outgoing
+    of_voters = [reports[voter] for voter in voters if voter in reports and voter not in at_fault]
     doubts = {}
     for peer, probation in probations(of_voters, voters, asked.now).items():
         what = "has just restarted" if probation.seconds == AFTER_RESTART else "has dropped out recently"
