@@ -14,6 +14,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
+from raft_exporter.health.voters.standing import Standing
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, LinkView
 from raft_exporter.views.colours import EFFECT_COLOURS
@@ -345,6 +346,13 @@ def test_long_ids_wrap_and_do_not_overlap(show):
         head, state = (page.locator(f"#members {row} {part}").bounding_box() for part in ("th", ".state"))
         assert head["x"] + head["width"] <= state["x"]
         assert state["x"] + state["width"] <= width
+
+
+def test_a_voter_that_does_not_count_comes_first_and_has_no_green_tick(show):
+    full = replace(member("n3"), standing=Standing.LOST, cause="has a full disk")
+    page = show(cluster(member("n1"), member("n2"), full))[1].page
+    expect(page.locator("#members tbody .state")).to_have_text(["! not counted", "● online", "● online"])
+    expect(page.locator("#drawing .symbol")).to_have_text(["✓", "✓", "!"])
 
 
 def test_every_problem_has_a_text(show):
