@@ -4,8 +4,10 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, Server, ServerOpinion, Sign
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck
+from raft_exporter.health.history.writes import Writes
 from tests.cluster.story import FIVE, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -146,6 +148,14 @@ def test_no_restart_is_safe_while_no_api_names_the_leader(sidecars):
     sidecars.status = dict.fromkeys(sidecars.stories)
     assert sidecars.run(6).released() == set()
     assert "can't tell which server is the leader" in sidecars.advice("n1", "n3").reasons[0]
+
+
+def test_a_known_leader_is_not_enough_while_the_record_of_writes_says_unknown(sidecars):
+    story = sidecars["n1"]
+    verdict = replace(story.health.verdict(story.table, sidecars.now), writes=Writes())
+    advice = restart_advice(story.table, story.health, "n3", sidecars.now, verdict)
+    assert verdict.leader == "n1"
+    assert advice.reasons[0].startswith("The sidecar has no proof that writes work.")
 
 
 class OnlyProbes(Sidecars):
