@@ -14,11 +14,6 @@ from raft_exporter.cluster.states import NEVER
 
 _UNCERTAIN: Final = 3.0
 """Seconds before and after the API has closed in which evidence can be about the old or the new process."""
-_SILENT_FOR: Final = 5.0
-"""Seconds for which the Raft port must be silent before the server counts as starting.
-
-A proxy in front of a dead server can hold a connection for a few seconds, while it tries to pass it on.
-"""
 _VOTE_VALID: Final = 30.0
 """Seconds for which a sign that the node takes part in Raft stays valid.
 
@@ -31,14 +26,14 @@ class ClosedApi:
 
     def __init__(self) -> None:
         self._closed_since: float | None = None
-        self._silent_since: float | None = None
-        """Since when the Raft port accepts connections, and answers no probe."""
+        self._is_silent = False
+        """Whether the Raft port accepts connections, and answers no probe."""
         self._refused_at = self._took_part_at = NEVER
 
     def update(self, now: float, *, is_closed: bool) -> None:
         """Record whether the node's API refuses connections."""
         if not is_closed:
-            self._closed_since = self._silent_since = None
+            self._closed_since, self._is_silent = None, False
         elif self._closed_since is None:
             self._closed_since = now
 
@@ -51,10 +46,10 @@ class ClosedApi:
         if result.outcome is Outcome.REFUSED:
             self._refused_at = now - result.age
         if result.outcome is not Outcome.TIMEOUT or self._closed_since is None:
-            self._silent_since = None
-        elif self._silent_since is None and result.host_age is not None:
+            self._is_silent = False
+        elif result.host_age is not None:
             connected_at = now - result.age - result.host_age
-            self._silent_since = now if connected_at > self._closed_since - _UNCERTAIN else None
+            self._is_silent |= connected_at > self._closed_since - _UNCERTAIN
 
     def add_part(self, at: float) -> None:
         """Record that the node took part in Raft at the time ``at``, according to another member."""
@@ -71,11 +66,14 @@ class ClosedApi:
         """Return whether the node has lately taken part in Raft although its API is closed."""
         return self.has_taken_part and now - self._took_part_at < _VOTE_VALID
 
-    def is_starting(self, now: float) -> bool:
-        """Return whether the server has not finished starting: its Raft port is open, but nothing serves it.
+    @property
+    def is_starting(self) -> bool:
+        """Whether the server has not finished starting: its Raft port is open, but nothing serves it.
 
         A paused server differs in that its API times out. The result does not show whether the start makes
         progress: a server that waits for a locked file looks the same.
+
+        The first silent probe is enough. That probe also makes the server look hung, and a page that is sent
+        in that moment keeps its text.
         """
-        is_silent = self._silent_since is not None and now - self._silent_since >= _SILENT_FOR
-        return is_silent and not self.has_taken_part
+        return self._is_silent and not self.has_taken_part

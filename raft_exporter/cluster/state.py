@@ -507,7 +507,7 @@ class ClusterState:
         A server that opens no port during its start looks like a stopped one, and the result is false.
         """
         if peer == self.node.id:
-            return self.closed_api.is_starting(now)
+            return self.closed_api.is_starting
         return now - self.members[peer].starting_at < self.thresholds.gone_after
 
     @property

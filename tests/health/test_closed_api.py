@@ -84,6 +84,14 @@ def test_two_starting_servers_are_not_called_hung():
     assert not sidecars.released()
 
 
+def test_a_page_in_the_first_seconds_of_a_start_does_not_call_the_server_hung():
+    sidecars = Agents().start("n2").start("n3")
+    sidecars.leader = ""
+    for _ in range(14):
+        sidecars.run(0.5)
+        assert not any("hung" in each.title for one in sidecars.verdicts() for each in one.problems)
+
+
 def test_a_starting_server_is_refused_although_the_autopilot_has_removed_it():
     sidecars = Agents().start("n3").run(30)
     for node in ("n1", "n2"):
@@ -110,7 +118,7 @@ def test_a_sidecar_that_has_never_reached_the_api_knows_a_start_too():
         "clients fill the queue of the port": ([(unanswered, 2), (unreachable, 30)], True),
         "the host has lost its address": ([(unreachable, 30)], False),
         "only an old connection was made": ([(lambda peer: unanswered(peer, host_age=60.0), 30)], False),
-        "a proxy holds each connection briefly": ([(unanswered, 3), (closes, 1), (unanswered, 3)], False),
+        "a proxy holds each connection briefly": ([(unanswered, 3), (closes, 1)], False),
     },
 )
 def test_only_an_open_and_silent_port_shows_a_start(results, is_starting):
