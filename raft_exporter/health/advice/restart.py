@@ -206,6 +206,8 @@ class _Restart(RestartQuestion):
                 override = self.state.overrides.get(other)
                 what = f"({override.state}): {override.reason}" if override else "at another sidecar"
                 yield f"{self.state.name_of(other)} has an override {what}."
+                if override and override.until_online:
+                    yield "That maintenance ends by itself, about 20 s after its server is back."
 
     def _is_next(self, waiting: Sequence[str]) -> bool:
         """Return whether it is ``peer``'s turn to restart.

@@ -54,6 +54,13 @@ def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
         returning = [other for other, doubt in doubts.items() if doubt.ends_by_itself]
         if len(counting) + len(returning) >= needed:
             yield f"This ends by itself, if nothing else goes wrong with {state.names_of(returning)}."
+        elif not doubts and (joined := _non_voters(asked)):
+            yield f"If the cluster is about to promote {state.names_of(joined)}, this ends by itself."
+
+
+def _non_voters(asked: RestartQuestion) -> list[str]:
+    """Return the members without a vote. A server that has left for its restart returns as one."""
+    return [peer for peer, member in asked.state.members.items() if not (member.is_voter or member.removed)]
 
 
 def _consequence(asked: RestartQuestion, counting: Sequence[str], quorum: int) -> str:

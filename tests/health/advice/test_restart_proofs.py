@@ -138,6 +138,18 @@ def test_a_voter_whose_new_certificate_has_another_ca_does_not_count(sidecars, r
     assert sidecars.run(40).released() == released
 
 
+def test_a_refusal_names_the_member_that_may_wait_for_its_promotion():
+    assert Sidecars(2, non_voters=1).advice("n1", "n2").reasons == (
+        "While n2 restarts, the cluster has no quorum.",
+        "If the cluster is about to promote n3, this ends by itself.",
+    )
+
+
+def test_a_refusal_for_another_maintenance_says_that_it_ends_by_itself(sidecars):
+    sidecars.maintain("n1")
+    assert "ends by itself" in sidecars.run(3).advice("n1", "n3").reasons[-1]
+
+
 def test_a_ticket_about_a_sidecar_has_no_bearing(sidecars):
     sidecars.configure("n2", reload_failed=True).run(70)
     assert [problem.check.name for problem in sidecars["n1"].verdict().problems] == ["reload_failed"]
