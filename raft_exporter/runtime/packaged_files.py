@@ -26,7 +26,7 @@ PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 RUNBOOK_PAGE: Final = "alerts.md"
 MANUAL_PAGES: Final = (
     *(RUNBOOK_PAGE, "alerting.md", "concepts.md", "configuration.md", "dashboards.md", "fleet.md"),
-    *("glossary.md", "installation.md", "operations.md", "systems.md", "troubleshooting.md"),
+    *("glossary.md", "installation.md", "operations.md", "security.md", "systems.md", "troubleshooting.md"),
 )
 """The pages of the docs in the package: the runbook, the pages that it links to, and some further ones."""
 

@@ -104,7 +104,8 @@ def _wrong_date(certificate: Certificate) -> str:
 def _server_context(folder: Path) -> ssl.SSLContext:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
-        context.load_cert_chain(folder / CERT_FILE, folder / KEY_FILE, password="")
+        # Without an empty passphrase, OpenSSL would ask for one if the key is encrypted.
+        context.load_cert_chain(folder / CERT_FILE, folder / KEY_FILE, password="")  # nosec B106
     except OSError as error:
         # The second reason comes from a key of another type, such as RSA instead of ECDSA.
         if getattr(error, "reason", None) in {"KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED"}:
