@@ -1,0 +1,158 @@
+"""``setup --tls-dir`` beside real servers, under a real systemd: a new cluster, and a running one."""
+
+import re
+import shutil
+
+import pytest
+import trustme
+import yaml
+
+from lab.machines import ROOT, booted, released_package
+from lab.waiting import require, within
+from lab.walkthrough import (
+    DOCTOR,
+    INSTALL,
+    JOIN_FILE,
+    TLS_DIR,
+    WITH_TLS,
+    clusters_on,
+    delivered,
+    give_files_to_prometheus,
+    issue_from,
+    issue_from_vault,
+    monitoring,
+    scrape_job,
+    send_test_alert,
+    set_up,
+    start_pki,
+    until_scraped,
+    write_job,
+)
+from tests.systems.setup_hosts import FOLDER, YES, copy_of, refusal
+
+pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
+
+SECURITY = (ROOT / "docs" / "security.md").read_text()
+JOIN = "raft-exporter setup --join -"
+NOTIFIED_WITHIN = 120.0
+"""Seconds after which the pager would have heard of a sidecar that is not scraped, or gets no reports."""
+
+
+def until_well(*machines, more=""):
+    for each in machines:
+        require(
+            f"doctor on {each.name} passes", lambda each=each: not each.sh(DOCTOR.strip() + more).returncode
+        )
+
+
+def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
+    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault") as (cluster,):
+        first, second, third = machines
+        start_pki(first, cluster)
+        for machine in machines:
+            issue_from_vault(machine, cluster)
+        output = set_up(*machines, tls=True)
+        assert copy_of(first, "web.password").strip() not in output
+        with monitoring(first, scrape_job(output), files_from=second) as receiver:
+            until_well(first)
+            send_test_alert(second, first)
+        assert delivered(receiver) == {("pager", "RaftTestAlert", "prod")}
+
+        assert len(re.findall(r"(?m)^n\d: \d+ bytes", second.run("raft-exporter bundle"))) == 3
+        assert "sidecars of n1, n2, n3." in second.run("raft-exporter override set n3 ignore --reason test")
+        status = f"curl --silent --output /dev/null --write-out '%{{http_code}}' --cacert {TLS_DIR}/ca.crt"
+        for path in ("/", "/metrics", "/-/healthy", "/page/runbook.html", "/api/v1/report"):
+            assert second.run(f"{status} https://{first.address}:19641{path}") == "401"
+        nobody = "cd /; setpriv --reuid 65534 --regid 65534 --clear-groups raft-exporter"
+        assert "it requires TLS. Run this as root" in second.sh(f"{nobody} status").stderr
+        second.run(f"{nobody} healthcheck")
+
+        third.run(f"mv {TLS_DIR} {FOLDER}/later")
+        assert third.sh("systemctl restart raft-exporter").returncode == 1
+        assert third.sh(f"curl --max-time 5 http://{third.address}:19641/metrics").stdout == ""
+        third.run(f"mv {FOLDER}/later {TLS_DIR}")
+        until_well(third)
+
+
+def test_a_running_cluster_is_converted_with_only_the_page_for_a_killed_server(tmp_path):
+    with booted(3, tmp_path, "consul") as machines, clusters_on(machines, tmp_path, "consul"):
+        first, second, third = machines
+        old = scrape_job(set_up(*machines))
+        authority = trustme.CA()
+        for machine in machines:
+            issue_from(authority, machine)
+        with monitoring(first, old) as receiver:
+            until_scraped(first)
+            stopped = first.sh(YES + WITH_TLS)
+            assert (stopped.returncode, "has no TLS yet" in stopped.stderr) == (1, True)
+            new = scrape_job(stopped.stdout)
+            give_files_to_prometheus(first, first)
+            write_job(first, old + new)
+            first.run(f"systemctl reload prometheus; {YES}{WITH_TLS}")
+            join_file = (first.root / JOIN_FILE).read_text()
+            assert "add --tls-dir" in refusal(second, JOIN, join_file)
+            assert "needs its password" in refusal(second, YES + WITH_TLS)
+            assert not within(NOTIFIED_WITHIN, lambda: receiver.notifications)
+
+            third.run("systemctl kill --signal KILL consul")
+            second.run(JOIN + WITH_TLS, join_file)
+            assert within(420.0, lambda: receiver.notifications)
+            third.run("systemctl restart consul")
+            require("n3 is converted", lambda: third.sh(JOIN + WITH_TLS, join_file).returncode == 0, 2.0)
+            until_well(*machines)
+            write_job(first, new)
+            first.run("systemctl reload prometheus")
+            within(NOTIFIED_WITHIN, lambda: len(delivered(receiver)) > 1)
+        assert delivered(receiver) == {("pager", "RaftQuorumAtRisk", "prod")}
+        assert "Nothing to change." in second.run(JOIN + WITH_TLS, join_file)
+
+
+def test_no_plain_sidecar_joins_unnoticed(tmp_path):
+    systems, authority = ("consul", "nomad"), trustme.CA()
+    with booted(2, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems):
+        first, second = machines
+        consul = f"{YES} --system consul"
+        first.run(f"{INSTALL}{consul}")
+        old_join_file = (first.root / JOIN_FILE).read_text()
+        issue_from(authority, first, "n1.example")
+        assert "It has n1.example" in refusal(first, consul + WITH_TLS)
+        issue_from(authority, first)
+        first.run(f"cp -a {TLS_DIR} /root/tls; chmod 600 {TLS_DIR}/tls.key")
+        assert f"can't read {TLS_DIR}/tls.key: let the group" in refusal(first, consul + WITH_TLS)
+        assert "its unit hides /root" in refusal(first, f"{consul} --tls-dir tls")
+        first.run(f"chmod 640 {TLS_DIR}/tls.key")
+        first.run(f"raft-exporter setup --system consul{WITH_TLS}", "y\n")
+        join_file = (first.root / JOIN_FILE).read_text()
+
+        shutil.copy(released_package(tmp_path), second.root / "root/released.deb")
+        second.run("apt install --yes ./released.deb")
+        assert "expected a complete join file" in second.sh(JOIN, join_file).stderr
+        second.run(f"apt purge --yes raft-exporter; {INSTALL}")
+        for command, answer in ((JOIN, old_join_file), (consul, "")):
+            planned = second.sh(f"{command} --dry-run", answer, **first.variables)
+            assert "will serve plain HTTP to anybody" in planned.stderr
+        issue_from(trustme.CA(), second)
+        assert "can't verify" in second.sh(f"{JOIN}{WITH_TLS} --dry-run", join_file).stderr
+        issue_from(authority, second)
+
+        assert "scheme: https" in first.run(f"{YES} --system nomad; {YES} --export raft-exporter.join")
+        second.run(JOIN + WITH_TLS, (first.root / JOIN_FILE).read_text())
+        for system in systems:
+            until_well(*machines, more=f" --system {system}")
+
+        # The manual's keys for client certificates work on top of what setup has written.
+        for name, words in (
+            ("raft-exporter@nomad.yml", "reports:"),
+            ("nomad/web-tls.yml", "client_auth_type"),
+        ):
+            (block,) = (each for each in re.findall(r"(?ms)^```yaml\n(.*?)^```", SECURITY) if words in each)
+            for machine in machines:
+                path = machine.root / FOLDER[1:] / name
+                settings = yaml.safe_load(path.read_text())
+                for section, keys in yaml.safe_load(block).items():
+                    settings[section] |= keys
+                path.write_text(yaml.safe_dump(settings))
+                machine.run("systemctl restart raft-exporter@nomad")
+        until_well(*machines, more=" --system nomad")
+        assert second.run("raft-exporter bundle --system nomad").count(" bytes") == 2
+        assert second.sh(f"curl --cacert {TLS_DIR}/ca.crt https://{first.address}:19642/").returncode != 0
