@@ -19,6 +19,8 @@ _QUICK_RETRIES: Final = 60
 """So many failed probes in a row are repeated after ``_RETRY`` seconds, and later ones after the interval."""
 _LONGEST_WAIT: Final = 60.0
 """Seconds. The wait for an answer doubles with each timeout, up to this limit."""
+_API_HANGS_AFTER: Final = 55.0
+"""Seconds after which a Vault leader with a hung disk answers no request, as measured on a busy one."""
 
 
 def write_through(world: World, raft: History, node: str, at: float) -> WriteResult | None:
@@ -98,8 +100,12 @@ class SimulatedWriteProbe:
         return WriteResult.FAILED if gives_up else None
 
     def _checks_tokens(self, now: float) -> bool:
-        """A secured server rejects a token even while its main loop hangs, as Vault and Consul do."""
+        """A secured server rejects a token even while its main loop hangs. On Vault, that ends in time."""
         world, node = self._world, self._node
+        if world.script.is_secured and not world.script.names_leader:
+            hung = world.paused[Service.MAIN_LOOP][self._raft.state(node, now).leader or node]
+            if now in hung and now - _API_HANGS_AFTER in hung:
+                return False
         service = Service.RAFT if world.script.is_secured else Service.MAIN_LOOP
         return now not in world.down[service][node] and now not in world.paused[service][node]
 

@@ -29,6 +29,10 @@ CASES = {
         [SECURED, WRITES, NAMES_LEADER, REVOKED, HUNG_LEADER],
         {"RaftTokenRefused", "RaftWritesUnknown"},
     ),
+    "then its leader hangs, and no server names it": (
+        [SECURED, WRITES, REVOKED, HUNG_LEADER],
+        {"RaftTokenRefused", "RaftWritesUnknown"},
+    ),
     "a firewall on the leader spares open connections": (
         [SECURED, *sparing_firewall("n1", (30, 120))],
         {"RaftLeaderUnresponsive"},

@@ -55,7 +55,9 @@ class UnprovenWrites:
         self._could_tell |= bool(writes.work)
         if sees_work:
             self._overdue_at = NEVER
-        if sees_work or writes.work is False or not can_judge:
+        # Failing probes page by themselves only if the leader is known, and that can need the token.
+        is_unexplained = writes.inference.is_blind and writes.inference.work is None
+        if sees_work or (writes.work is False and not is_unexplained) or not can_judge:
             self._shown_at = now
             return
         self._shown_at = max(self._shown_at, writes.inference.committed_at, woke_at)
