@@ -68,11 +68,21 @@ def page_needed_from(history, emergency):
     """Return from when it needs a page. For a minute, time in which no sidecar can tell is added."""
     wait = history.longer_scrape + (0.0 if emergency.name == NO_WRITES else history.longer_wait)
     needed_from, latest = emergency.serious + wait, inf
+    if emergency.name == NO_WRITES and _has_no_token(history, emergency.began):
+        wait += UNKNOWN_FOR - OUTAGE  # only a minute without a commit shows the outage
     for previous, poll in pairwise(history.polls):
         if emergency.began <= poll.began <= needed_from and set(poll.statuses.values()) <= {"unknown"}:
             latest = min(latest, poll.ended + UNKNOWN_FOR + RESOLUTION)
             needed_from += poll.ended - previous.ended
     return max(emergency.serious + wait, min(needed_from, latest))
+
+
+def _has_no_token(history, at):
+    """Return whether the tokens of all members' sidecars were revoked at a time."""
+    members = next((each.members for each in reversed(history.replication) if each.at <= at), set())
+    return bool(members) and members <= {
+        each.name for each in history.revoked_tokens if each.overlaps(at, at)
+    }
 
 
 def _risk(history, span, outages):

@@ -13,7 +13,8 @@ from tests.bench.settings import PROBE, RESTART_TIME, THREE, sparing_firewall
 VOTERS = "n1", "n2", "n3"
 SECURED, WRITES = Fault(FaultKind.SECURED, ()), Fault(FaultKind.WRITES, ())
 NAMES_LEADER = Fault(FaultKind.NAMES_LEADER, ())
-REVOKED = Fault(FaultKind.TOKEN_REFUSED, VOTERS, (20, 260))
+REVOKED = Fault(FaultKind.TOKEN_REFUSED, VOTERS, (20, 290))
+"""It ends 40 s after the hang, because sidecars without a token can't know of that dropout."""
 HUNG_LEADER = Fault(FaultKind.HANG, ("n1",), (130, 250))
 
 

@@ -140,7 +140,12 @@ def _hung_without_token(exam, watch):
 
 
 def _idle_without_token(exam):
-    """Only Consul answers a consistent read without a token. The others look like a hung leader."""
+    """Only Consul answers a consistent read without a token. An idle Vault looks like a hung one.
+
+    Nomad commits an entry of its own now and then, so a page and no page can both be right there.
+    """
+    if exam.cluster.kind.system == "nomad":
+        return
     has_sign = exam.cluster.kind.system == "consul"
     exam.say("no client writes")
     with idle(exam), _revoked(exam):
