@@ -149,6 +149,16 @@ def test_probes_that_begin_to_fail_do_not_postpone_the_page_about_a_rejected_tok
     assert unproven.is_overdue
 
 
+def test_a_sidecar_that_also_loses_its_api_waits_no_second_minute():
+    """It would count as the best witness meanwhile, and Prometheus would drop the page of the others."""
+    sidecars = refused(writes=True).run(5)
+    sidecars.writes = False
+    sidecars.status = {node: {"leader_id": None, "role": Role.UNKNOWN} for node in NODES} | {"n1": None}
+    sidecars["n1"].table.inputs.up["node"] = False
+    sidecars.run(66)
+    assert all(UNKNOWN in sidecars[node].health.exported.series for node in NODES)
+
+
 def behind_a_sparing_firewall():
     sidecars = ProbingSidecars().run(10)
     sidecars.block("n1", unreachable, ways=["in"])

@@ -150,7 +150,11 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
     needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
-    yield finding._replace(raise_after=None if state.knows_members else wait)
+    # A minute without a commit has already passed. A second one would overrule the other sidecars meanwhile.
+    if inputs.sidecar.refused_token and inputs.writes.unproven.is_overdue:
+        yield finding._replace(raise_after=0.0)
+    else:
+        yield finding._replace(raise_after=None if state.knows_members else wait)
 
 
 def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
