@@ -7,15 +7,17 @@ import shlex
 import shutil
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 import pytest
+import trustme
 import yaml
 
 from lab.machines import booted
 from lab.programs import BUILD, find, need
 from lab.waiting import require, within
-from lab.walkthrough import clusters_on, monitoring, scrape_job, set_up
+from lab.walkthrough import TLS_DIR, clusters_on, issue_from, monitoring, scrape_job, set_up
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "ansible"
 ROLE = FOLDER / "roles" / "raft_exporter"
@@ -141,6 +143,29 @@ def test_the_switch_turns_on_the_write_probe_on_existing_hosts(version, namespac
         assert have_key() == [True, True]
         assert controller.play("setup.yml", *flags, **settings)[1] == [0, 0]
         assert controller.play("setup.yml", flags[0], **settings)[1] == [0, 0]
+
+
+@pytest.mark.part("other")
+@pytest.mark.parametrize("version", ["oldest", "newest"])
+def test_the_folder_for_tls_converts_the_hosts_in_the_second_run(version, namespaces, tmp_path):
+    with booted(2, tmp_path, "nomad") as machines, clusters_on(machines, tmp_path, "nomad"):
+        controller, authority = Controller(machines, tmp_path, version), trustme.CA()
+        set_up(*machines)
+        for machine in machines:
+            issue_from(authority, machine)
+        settings = package_settings(machines[0]) | {"raft_exporter_tls_dir": TLS_DIR}
+        play = partial(controller.play, "setup.yml", "--tags=raft_exporter_configure", **settings)
+
+        def have_tls():
+            return ["https://{host}" in files_of(each, "raft-exporter.yml") for each in machines]
+
+        stopped, _ = play(code=2)
+        assert ("job_name: raft-tls-prod" in stopped, have_tls()) == (True, [False, False])
+        done, _ = play()
+        assert ("remove the old job" in done, have_tls()) == (True, [True, True])
+        (password,) = {files_of(each, "web.password").strip() for each in machines}
+        assert password not in stopped + done
+        assert play()[1] == [0, 0]
 
 
 @pytest.mark.part("other")
