@@ -110,7 +110,8 @@ class Watch:
         compare_seconds(exam, "Grafana", exam.monitor.blocked_seconds(self._seconds()), true)
         report = self.report()
         compare_seconds(exam, "the report", (_blocked_in if is_proven else _doubted_in)(report), true)
-        if pages_since(exam, self.began) and "Due to page" not in report:
+        due = "Due to page" if true else "page due"  # without an outage, only the timeline has the page
+        if pages_since(exam, self.began) and due not in report:
             exam.complain("a page has arrived, but the report has none that was due")
         for message in (each for each in exam.history.heard if each.at > self.began and not each.firing):
             found = re.search(r"Writes work again, after ([^.]+)\.", message.resolution)
