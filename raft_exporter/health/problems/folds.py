@@ -57,16 +57,18 @@ def repetitions(
     """Return the ``RELATED`` problems whose member and cause the entry of their incident has already named.
 
     For example, "n2 and n3 have a full disk" already says "n3's disk is full". A terminal leaves those out.
+    So it does with equal summaries, which several members get if one fault of the network explains them all.
     """
     named: dict[Key, set[tuple[str, str]]] = defaultdict(set)
-    repeated = set()
+    repeated, summaries = set(), set()
     for problem in sorted(problems, key=lambda each: each.key in folds):
         if folds.get(problem.key) == REPEATED:
             continue
         said, facts = named[incidents[problem.key]], _facts(problem.present)
-        if facts <= said:
+        if facts <= said or problem.summary in summaries:
             repeated.add(problem.key)
         said |= facts
+        summaries.add(problem.summary)
     return repeated
 
 

@@ -6,7 +6,7 @@ from rich.console import Console, Group
 
 from raft_exporter.health.checks.causes import FULL_DISK, REFUSED, SEALED
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.members import PEER_OFFLINE, REPLICATION_STALLED
+from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_UNREACHABLE, REPLICATION_STALLED
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.folds import RELATED, repetitions
@@ -16,9 +16,11 @@ from raft_exporter.views.terminal.problems import problems
 from tests.web.fake_sidecar import offline_check
 
 
-def problem(check, *members, cause=None):
+def problem(check, *members, cause=None, summary=""):
     peer = "" if check.subject is Subject.CLUSTER else members[0]
-    return Problem(check=check, peer=peer, members=members, cause=cause)
+    return Problem(
+        check=check, peer=peer, members=members, cause=cause, summary=summary or f"{check.name} {members}"
+    )
 
 
 def repeated(whole, *parts):
@@ -39,6 +41,11 @@ def repeated(whole, *parts):
 )
 def test_a_problem_is_left_out_only_if_the_headline_names_its_member_and_cause(cause, part, is_repeated):
     assert repeated(problem(QUORUM_LOST, "n1", "n2", cause=cause), part) == ([part] if is_repeated else [])
+
+
+def test_the_same_diagnosis_for_several_members_stands_once():
+    parts = [problem(PEER_UNREACHABLE, peer, summary="No server can connect.") for peer in ("n1", "n2", "n3")]
+    assert repeated(problem(QUORUM_LOST), *parts) == parts[1:]
 
 
 def test_a_problem_does_not_repeat_an_earlier_one():
