@@ -40,6 +40,8 @@ _REJOINS_IN: Final = 15.0
 The leader waits for up to 10 s before it sends to a failed follower again. So a restarted voter can count at
 first, and then fall behind.
 """
+_ELECTED_IN: Final = 20.0
+"""Seconds after the leader's stop until each voter follows its successor. An election can take 15 s."""
 _FIRST_REPORTS: Final = 10.0
 """Seconds after its start in which a sidecar takes over the gaps that the other sidecars remember."""
 
@@ -88,7 +90,7 @@ class Dropouts:
                 self._add(peer, now, is_restart=False)
             elif has_stopped:
                 self._add(peer, now, is_restart=True)
-            elif _is_out(member, voter):
+            elif _is_out(member, voter) and not self._awaits_election(peer, voter, now):
                 # A voter that this sidecar has never seen working may be starting, like the sidecar itself.
                 may_start = peer == voter_input.own_id or peer in log.returning or member.detected.down
                 is_starting = may_start and peer not in self._seen_working
@@ -117,6 +119,15 @@ class Dropouts:
         stopped_at = voter_input.now if peer in voter_input.sealed else member.stopped_at
         is_new, self._stopped_at[peer] = stopped_at > self._stopped_at[peer], stopped_at
         return is_new
+
+    def _awaits_election(self, peer: str, voter: Voter, now: float) -> bool:
+        """Return whether a voter may lack a leader only because another voter has just stopped.
+
+        After the leader's restart, the followers notice its absence one after the other. The first one then
+        seems to have lost a leader that the others still follow.
+        """
+        stops = (at for other, at in self._stopped_at.items() if other != peer)
+        return voter.absence is Absence.NOT_FOLLOWING and any(now - at < _ELECTED_IN for at in stops)
 
     def _rejoins(self, peer: str, now: float) -> bool:
         """Return whether a voter that is out of action is still returning from a restart."""

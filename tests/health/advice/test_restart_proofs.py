@@ -213,3 +213,16 @@ def test_the_page_names_the_loopback_address_if_no_leader_lasts():
 def test_a_seal_that_fails_forbids_restarts_even_if_its_check_is_turned_off(sidecars):
     sidecars.evidence["n1"] = [ServerOpinion(seal_fails=True)]
     assert sidecars.configure(disabled=frozenset({"seal_failing"})).run(2).released() == set()
+
+
+@pytest.mark.parametrize(("since_restart", "is_dropout"), [(2, False), (25, True)])
+def test_a_follower_that_lacks_a_leader_just_after_another_restart_has_not_dropped_out(
+    since_restart, is_dropout
+):
+    sidecars = Sidecars()
+    sidecars.dead = {"n2"}
+    sidecars.run(3).dead = set()
+    sidecars.run(since_restart).not_following = {"n3"}
+    assert not sidecars.run(8).advice("n1", "n2").safe
+    sidecars.not_following = set()
+    assert sidecars.run(8).advice("n1", "n2").safe is not is_dropout
