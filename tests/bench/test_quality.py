@@ -185,10 +185,11 @@ def test_the_prober_reports_timeouts_while_the_host_acknowledges():
 
 @pytest.mark.slow
 def test_the_prober_closes_an_unacknowledged_connection():
-    results = outcomes(world_of(powered_off), 27.0)
+    """The host loses its power between two renewals of the connection, which are at 20 and 30 s."""
+    results = outcomes(world_of(lambda script: script.host_down["n1"].append((23.0, 60.0))), 30.0)
     ages = [result.host_age for _, result in results]
     given_up = ages.index(None)
-    assert results[given_up][0] == pytest.approx(20 + 4, abs=0.7)
+    assert results[given_up][0] == pytest.approx(23 + 4, abs=0.7)
     assert all(age is None for age in ages[given_up:])
 
 

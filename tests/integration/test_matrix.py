@@ -227,7 +227,12 @@ def quorum_lost(cluster):
 def flapping(cluster):
     leader, victim = cluster.leader(), cluster.followers()[0]
     others = dict(cluster.others(victim))
-    while not all(any(each.flapping for each in sidecar.cluster().members) for sidecar in others.values()):
+
+    def has_ticket(sidecar):
+        """Crashes open no ticket while the page about the previous incident's outage is still open."""
+        return any(each.check == "peer_flapping" for each in sidecar.client.health().checks)
+
+    while not all(map(has_ticket, others.values())):
         victim.kill()
         until_state(others, victim.id, "offline")
         victim.start()

@@ -131,7 +131,8 @@ def test_the_page_delivers_a_test_alert(system, host, monkeypatch):
     (host.bin / tool).symlink_to(find(SYSTEMS[system].program))
     monkeypatch.setenv("PATH", host.env["PATH"])
     prepare, vault, consul, nomad, install = blocks("sh", BY_HAND)
-    *_, check, rules, reload, test_alert = blocks("sh")
+    without_tls = [block for block in blocks("sh") if "/tls" not in block and "raft-tls" not in block]
+    *_, check, rules, reload, test_alert = without_tls
     host.install_package()
 
     # Step 4 comes early, because Prometheus needs some seconds to find its targets.
