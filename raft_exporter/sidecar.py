@@ -65,6 +65,7 @@ from raft_exporter.views.diagnostics import DiagnosticsInput, checkup
 from raft_exporter.views.discovery import RUNBOOK_PATH, TargetGroup, better_url, own_url, target_groups
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.recent_writes import recent_writes
+from raft_exporter.views.served_name import expected_name
 from raft_exporter.views.write_load import write_load
 from raft_exporter.web.access import HTTP_REASONS, Access, token_from
 from raft_exporter.web.alertmanager import (
@@ -247,6 +248,9 @@ class Sidecar:
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
             certificate_files=self._certificates.files,
+            served_name=expected_name(
+                config.reports, self.state.own.server.address if self.state.own else ""
+            ),
             unreadable_files=dict(unreadable_files(config)),
             unix_time=self._wall(),
             server=server if self._node.is_on_this_host else None,

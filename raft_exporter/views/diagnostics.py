@@ -39,12 +39,14 @@ from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
+from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer, WriteLoad
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
+from raft_exporter.views.served_name import lacks_name
 from raft_exporter.views.timers import timer_checks
 from raft_exporter.views.times import duration
 from raft_exporter.views.write_probe import write_probe_checks
@@ -94,6 +96,8 @@ class DiagnosticsInput(Struct, frozen=True):
     ``health/checks/needs.py``).
     """
     certificate_files: Sequence[CertificateFile] = ()
+    served_name: str = ""
+    """The name for which the sidecar's own certificate must be valid. Empty if that is unknown."""
     unreadable_files: Mapping[str, str] = {}
     """The path and the error of each configured file that the sidecar can't open, by its key."""
     unix_time: float = 0.0
@@ -202,6 +206,13 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
 
 def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
     for file in around.certificate_files:
+        if file.purpose is Purpose.SERVED and lacks_name(file.names, around.served_name):
+            has = one_line(", ".join(file.names)) or "no name"
+            text = f"{file.path} is not valid for {around.served_name}. It has {has}"
+            yield Check(
+                "certificate", False, text, "issue one with that name, to which the other sidecars connect"
+            )
+            continue
         is_due = file.is_due(around.unix_time)
         hint = _RENEWALS[file.purpose] if is_due else ""
         yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)

@@ -28,6 +28,7 @@ from lab.walkthrough import (
     until_scraped,
     write_job,
 )
+from raft_exporter.demo.cluster import until
 from tests.systems.setup_hosts import FOLDER, YES, copy_of, refusal
 
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
@@ -72,6 +73,13 @@ def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
         assert third.sh(f"curl --max-time 5 http://{third.address}:19641/metrics").stdout == ""
         third.run(f"mv {FOLDER}/later {TLS_DIR}")
         until_well(third)
+
+        # A renewal brings the certificate of another host.
+        for name in ("tls.key", "tls.crt"):
+            content = first.run(f"cat {TLS_DIR}/{name}")
+            third.run(f"cat > {TLS_DIR}/{name} <<'END'\n{content}\nEND")
+        wrong = f"is not valid for {third.address}. It has"
+        until("doctor names the wrong name", lambda: wrong in third.sh("raft-exporter doctor").stdout, 60)
 
 
 def test_a_running_cluster_is_converted_with_only_the_page_for_a_killed_server(tmp_path):

@@ -5,6 +5,7 @@ The checks use a TLS handshake in memory, so they accept exactly what the other 
 
 from __future__ import annotations
 
+import codecs
 import re
 import ssl
 import stat
@@ -49,6 +50,11 @@ def check_folder(folder: Path, names: Sequence[str]) -> None:
     if not folder.is_dir():
         raise SetupError(f"{folder}: expected a folder with {CERT_FILE}, {KEY_FILE} and {CA_FILE}")
     texts = {name: read_pem(kind, folder / name).text for name, kind in _KINDS.items()}
+    if (folder / CA_FILE).read_bytes().startswith(codecs.BOM_UTF8):
+        raise SetupError(
+            f"{folder / CA_FILE} begins with a byte order mark (BOM), which Prometheus rejects: save it "
+            "without one"
+        )
     chain, authorities = (_parsed(folder / name, texts[name]) for name in (CERT_FILE, CA_FILE))
     server = _server_context(folder)
     # One valid CA is enough, as during a rotation. In the chain, each certificate must be valid.

@@ -646,7 +646,7 @@ RELOAD_FAILED: Final = HealthCheck(
     raise_after=seconds(0),
     summary="The sidecar on {member} failed to reload its configuration.",
     solved="The sidecar on {member} had failed to reload its configuration.",
-    step="Run raft-exporter check-config on {member}, and fix the errors. Until then, the old settings "
+    step="Read the error in the sidecar's log on {member}, and fix that file. Until then, the old settings "
     "apply.",
     condition=lambda inputs: [Finding()] if inputs.sidecar.reload_failed else [],
     subject=Subject.NODE,

@@ -55,6 +55,8 @@ class CertificateFile(Struct, frozen=True):
     key: str
     path: str
     certificate: Certificate
+    names: tuple[str, ...] = ()
+    """For the sidecar's own certificate: the DNS names and IP addresses for which it is valid."""
 
     @property
     def purpose(self) -> Purpose:

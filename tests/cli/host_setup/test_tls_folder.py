@@ -1,5 +1,6 @@
 """Each fault of the folder in ``--tls-dir`` gets one line."""
 
+import codecs
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -31,7 +32,8 @@ def test_good_files_pass(trusted, saved, tmp_path):
     write_tls_dir(tmp_path, CA, HOST, "*.example.org")
     trusted.cert_pem.write_to_path(tmp_path / "ca.crt")
     for file in tmp_path.iterdir():
-        file.write_bytes(saved(file.read_bytes()))
+        content = saved(file.read_bytes())
+        file.write_bytes(content.removeprefix(codecs.BOM_UTF8) if file.name == "ca.crt" else content)
     for names in ([HOST], ["10.0.0.2", "n1.example.org"], []):
         check_folder(tmp_path, names)
     assert not list(folder_warnings(tmp_path))
@@ -49,6 +51,12 @@ def test_good_files_pass(trusted, saved, tmp_path):
 )
 def test_a_wrong_certificate(names, options, words, tmp_path):
     assert words in fault(write_tls_dir(tmp_path, CA, *names, **options))
+
+
+def test_a_ca_with_a_byte_order_mark_is_refused_because_prometheus_gets_a_copy(tmp_path):
+    file = write_tls_dir(tmp_path, CA, HOST) / "ca.crt"
+    file.write_bytes(codecs.BOM_UTF8 + file.read_bytes())
+    assert fault(tmp_path).startswith("ca.crt begins with a byte order mark (BOM), which Prometheus rejects")
 
 
 def test_a_common_name_is_not_enough_for_prometheus(tmp_path):
