@@ -47,10 +47,11 @@
     - name: Show the result on the first host
       vars:
         __raft_exporter_output: "{{ __raft_exporter_first_setup.stderr | default('setup did not run') }}"
+        __raft_exporter_shown: '(?ms)^Copy \S+/ca.crt .*?$|^Add this to .*?(?=^\S|\Z)|^(?:raft-exporter: warning|When all hosts have TLS).*?$'
       ansible.builtin.assert:
         that: __raft_exporter_first_setup.rc | default(1) == 0
         fail_msg: "{{ __raft_exporter_output | regex_replace('(?s)Copy /run/setup.*? on all hosts.', '') }}"
-        success_msg: "{{ __raft_exporter_output | regex_findall('(?ms)^Copy \\S+/ca.crt .*?$|^Add this to .*?(?=^\\S|\\Z)|^(?:raft-exporter: warning|When all hosts have TLS).*?$') or 'The sidecar runs.' }}"
+        success_msg: "{{ __raft_exporter_output | regex_findall(__raft_exporter_shown) or 'The sidecar runs.' }}"
 
 # Before ansible-core 2.19, a text that looks like JSON becomes a dictionary, unless the last filter is "string".
 - name: Join
