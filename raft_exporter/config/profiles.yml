@@ -161,3 +161,4 @@ pod:
     "renew node.api.token_file on all hosts (raft-exporter setup --replace token)": put a new token into the sidecars' Secret
     "on all hosts (raft-exporter setup --replace tls)": in the sidecars' Secret
     "on {member}, and on each host with a copy (raft-exporter setup --replace tls)": in the sidecars' Secret
+    "on all servers, clients and sidecars (raft-exporter setup --replace tls)": "on all servers and clients, and in the sidecars' Secret"
