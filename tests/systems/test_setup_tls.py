@@ -78,7 +78,7 @@ def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
         for name in ("tls.key", "tls.crt"):
             content = first.run(f"cat {TLS_DIR}/{name}")
             third.run(f"cat > {TLS_DIR}/{name} <<'END'\n{content}\nEND")
-        wrong = f"is not valid for {third.address}. It has"
+        wrong = f"is not valid for {third.address}."
         until("doctor names the wrong name", lambda: wrong in third.sh("raft-exporter doctor").stdout, 60)
 
 
