@@ -31,6 +31,7 @@ from tests.exam import month, shapes, steps
 from tests.exam.examination import Examination, require_examination
 from tests.exam.monitor import Monitor
 from tests.exam.other_rules.cases import INCIDENTS
+from tests.exam.other_rules.rule_sets import needs_consul_exporter
 from tests.exam.other_rules.server_metrics import CONSUL_EXPORTER
 from tests.exam.other_rules.trial import Trial
 from tests.exam.post_mortem import compare_report
@@ -171,7 +172,7 @@ def _stop(number, _):
 def _exit_if_impossible(system, shape, against):
     try:
         require_examination(system, oldest=shape.oldest)
-        if against and system == "consul":
+        if against and needs_consul_exporter(system, against):
             find(CONSUL_EXPORTER)
     except MissingError as missing:
         click.echo(

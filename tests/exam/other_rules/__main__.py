@@ -40,7 +40,7 @@ def _print_table(titles, *rows):
     "--published",
     type=click.Path(exists=True, file_okay=False),
     required=True,
-    help="The directory of the published rules: SYSTEM/NAME/*.yml.",
+    help="The directory of the published rules: SYSTEM/NAME/*.yml. It can be empty.",
 )
 @click.option(
     "--logs",

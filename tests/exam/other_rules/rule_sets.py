@@ -38,6 +38,11 @@ def rule_sets(system, published):
     return sets
 
 
+def needs_consul_exporter(system, published):
+    """Return whether ``published`` has rules for Consul. The simple rules read only the servers' metrics."""
+    return system == "consul" and any(published.glob("consul/*/*.y*ml"))
+
+
 def rule_file(sets):
     """Return the text of a rule file in which each alert has the name of its set as a label."""
     groups = []

@@ -30,20 +30,20 @@ _JOBS = {
 }
 _HEALTHY = {
     "vault": ("vault_core_active", "vault_core_unsealed"),
-    "consul": ("consul_server_isLeader", "min(consul_up)"),
+    "consul": ("consul_server_isLeader",),
 }
 """These are 1 in a healthy cluster."""
 
 
 class ServerMetrics(Monitoring):
-    """Prometheus, and for Consul one consul_exporter for each server. No fault affects their host."""
+    """Prometheus, and optionally one consul_exporter for each server. No fault affects their host."""
 
-    def __init__(self, cluster, sets):
+    def __init__(self, cluster, sets, *, with_consul_exporter):
         self._system, home = cluster.kind.system, cluster.home / "server-metrics"
         home.mkdir()
         super().__init__(home, Watch({}), lambda command: [*ENDS_WITH_PARENT, *command])
         jobs, self._exporters = [_job_of_servers(cluster)], []
-        if self._system == "consul":
+        if with_consul_exporter:
             addresses = [f"127.0.0.1:{port}" for port in free_ports(len(cluster.servers))]
             self._exporters = [
                 _consul_exporter(*each) for each in zip(cluster.servers, addresses, strict=True)
@@ -61,7 +61,8 @@ class ServerMetrics(Monitoring):
         """Wait until the metrics show a healthy cluster, so that no rule is silent for lack of its metric."""
         require("the second Prometheus answers", self.ready)
         autopilot = [f"{self._system}_autopilot_{name}" for name in ("healthy", "failure_tolerance")]
-        for metric in ("min(up)", *autopilot, *_HEALTHY[self._system]):
+        exported = ["min(consul_up)"] if self._exporters else []
+        for metric in ("min(up)", *autopilot, *_HEALTHY[self._system], *exported):
             require(f"{metric} is 1", lambda metric=metric: self.query(f"{metric} == 1"))
         require("the simple rules are silent", lambda: not self.query(f'ALERTS{{{LABEL}=~"simple.*"}}'))
 

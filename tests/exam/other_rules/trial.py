@@ -7,7 +7,7 @@ import msgspec
 from lab.timeline import Span
 from tests.exam.examination import Examination
 from tests.exam.other_rules import score
-from tests.exam.other_rules.rule_sets import rule_sets
+from tests.exam.other_rules.rule_sets import needs_consul_exporter, rule_sets
 from tests.exam.other_rules.server_metrics import ServerMetrics
 
 RESULT = "pages.json"
@@ -34,8 +34,9 @@ class Trial(Examination):
 
     def compare(self, run_step, published):
         """Run one step, and write the notifications of all rules to the logs."""
-        sets = rule_sets(self.cluster.kind.system, published)
-        with ServerMetrics(self.cluster, sets) as metrics:
+        system = self.cluster.kind.system
+        sets, is_needed = rule_sets(system, published), needs_consul_exporter(system, published)
+        with ServerMetrics(self.cluster, sets, with_consul_exporter=is_needed) as metrics:
             metrics.until_healthy()
             self.until_reported()
             run_step()
