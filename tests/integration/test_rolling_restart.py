@@ -88,7 +88,9 @@ def test_a_maintenance_ends_when_the_node_is_back(cluster):
     until_healthy(cluster)
 
 
-def test_the_next_node_waits_until_the_previous_one_has_caught_up(cluster):
+def test_the_next_node_waits_until_the_previous_one_has_caught_up(home, raftnodes):
+    # In the shared cluster, this follower has stopped before, and a second stop counts as a crash.
+    cluster = home.cluster()
     until_healthy(cluster)
     leader, (slow, other) = cluster.leader(), cluster.followers()
     sidecar = cluster.sidecars[leader.id].client
