@@ -42,6 +42,8 @@ first, and then fall behind.
 """
 _ELECTED_IN: Final = 20.0
 """Seconds after the leader's stop until each voter follows its successor. An election can take 15 s."""
+_LEARNS_IN: Final = 5.0
+"""Seconds after an election until the report of each voter's sidecar names the new leader."""
 _FIRST_REPORTS: Final = 10.0
 """Seconds after its start in which a sidecar takes over the gaps that the other sidecars remember."""
 
@@ -90,7 +92,7 @@ class Dropouts:
                 self._add(peer, now, is_restart=False)
             elif has_stopped:
                 self._add(peer, now, is_restart=True)
-            elif _is_out(member, voter) and not self._awaits_election(peer, voter, now):
+            elif _is_out(member, voter) and not self._awaits_election(voter_input, peer, voter):
                 # A voter that this sidecar has never seen working may be starting, like the sidecar itself.
                 may_start = peer == voter_input.own_id or peer in log.returning or member.detected.down
                 is_starting = may_start and peer not in self._seen_working
@@ -120,14 +122,19 @@ class Dropouts:
         is_new, self._stopped_at[peer] = stopped_at > self._stopped_at[peer], stopped_at
         return is_new
 
-    def _awaits_election(self, peer: str, voter: Voter, now: float) -> bool:
-        """Return whether a voter may lack a leader only because another voter has just stopped.
+    def _awaits_election(self, voter_input: VoterInput, peer: str, voter: Voter) -> bool:
+        """Return whether a voter may lack a leader only because the cluster is changing its leader.
 
-        After the leader's restart, the followers notice its absence one after the other. The first one then
-        seems to have lost a leader that the others still follow.
+        The voters lose the old leader one after the other, and their sidecars learn of the new one at
+        different times. So some voters seem to have lost a leader that the others follow. One sign of such a
+        change is that another voter has just stopped. The probes can miss a quick restart, so the other sign
+        is that this node has just changed its leader.
         """
-        stops = (at for other, at in self._stopped_at.items() if other != peer)
-        return voter.absence is Absence.NOT_FOLLOWING and any(now - at < _ELECTED_IN for at in stops)
+        now, stops = voter_input.now, (at for other, at in self._stopped_at.items() if other != peer)
+        is_changing = now - voter_input.leader_since < _LEARNS_IN or any(
+            now - at < _ELECTED_IN for at in stops
+        )
+        return voter.absence is Absence.NOT_FOLLOWING and is_changing
 
     def _rejoins(self, peer: str, now: float) -> bool:
         """Return whether a voter that is out of action is still returning from a restart."""
@@ -193,7 +200,11 @@ def probations(reports: Iterable[ReceivedReport], voters: Sequence[str], now: fl
     found = {}
     for peer in voters:
         crashes = _crashes(restarts[peer], [count for other, count in restarts.items() if other != peer])
-        running = (one for each in histories for one in _probations(each.get(peer, ()), crashes))
+        running = (
+            one
+            for each in histories
+            for one in _probations(each.get(peer, ()), max(crashes, _joint_crashes(each, peer)))
+        )
         if (longest := max(running, default=None)) and longest.until > now:
             found[peer] = longest
     return found
@@ -207,6 +218,18 @@ def _crashes(restarts: int, of_others: Sequence[int]) -> int:
     """
     rounds = ceil(sum(of_others) / max(len(of_others), 1))
     return restarts - rounds if restarts > rounds + 1 else 0
+
+
+def _joint_crashes(history: Mapping[str, Sequence[Gap]], peer: str) -> int:
+    """Return how often a voter has restarted together with another one, or 0 if that happened only once.
+
+    Voters that keep crashing together have equal numbers of restarts, as in rolling restarts. But a rolling
+    restart waits for ``AFTER_RESTART`` seconds between two voters.
+    """
+    others = [gap.ended for other, gaps in history.items() if other != peer for gap in gaps if gap.is_restart]
+    own = (gap.ended for gap in history.get(peer, ()) if gap.is_restart)
+    joint = sum(any(abs(ended - other) < AFTER_RESTART for other in others) for ended in own)
+    return joint if joint > 1 else 0
 
 
 def _probations(gaps: Sequence[Gap], crashes: int) -> Iterator[Probation]:

@@ -226,3 +226,24 @@ def test_a_follower_that_lacks_a_leader_just_after_another_restart_has_not_dropp
     assert not sidecars.run(8).advice("n1", "n2").safe
     sidecars.not_following = set()
     assert sidecars.run(8).advice("n1", "n2").safe is not is_dropout
+
+
+@pytest.mark.parametrize(("seconds", "is_dropout"), [(4, False), (10, True)])
+def test_a_follower_that_learns_late_of_a_new_leader_has_not_dropped_out(seconds, is_dropout):
+    """The probes have missed the quick restart that caused the election."""
+    sidecars = Sidecars().run(6)
+    sidecars.leader, sidecars.not_following = "n2", {"n1"}
+    assert not sidecars.run(seconds).advice("n2", "n3").safe
+    sidecars.not_following = set()
+    assert sidecars.run(8).advice("n2", "n3").safe is not is_dropout
+
+
+def test_voters_that_crash_together_twice_have_dropped_out():
+    sidecars = Sidecars(5, writes=True).run(3)
+    waits = []
+    for crashed in ({"n2", "n3"}, {"n2", "n3", "n4"}):
+        sidecars.dead = crashed
+        sidecars.run(2).dead = set()
+        waits.append(seconds_until_yes(sidecars, "n1"))
+    assert waits[0] < 10
+    assert 30 < waits[1] < 37
