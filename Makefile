@@ -140,6 +140,10 @@ exam: $(SECURED) $(call conda,oldest nomad-1.6) ## Examine routine work and faul
 		$(if $(SHAPE),--shape $(SHAPE)) $(if $(MONTH),--month) $(if $(DAY),--day) \
 		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME)) $(if $(WITHOUT_INHIBITION),--without-inhibition)
 
+.PHONY: mutants
+mutants: setup ## Plant small bugs in a module, and list those that its tests miss: MODULE=history/outages.py TESTS=...
+	@$(PYTHON_BIN) scripts/mutants.py "$(MODULE)" $(TESTS) $(ARGS)
+
 .PHONY: lint
 lint: with-go ## Run all linters
 	$(VENV)/bin/ruff check
