@@ -17,8 +17,10 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.inputs.write_probe import SLOW_AFTER
 
-_RECENT_COMMIT: Final = 15.0
-"""Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
+_REPORTED_WITHIN: Final = 10.0
+"""Seconds after which the slowest source has reported a commit."""
+_RECENT_COMMIT: Final = _REPORTED_WITHIN + 5.0
+"""Seconds for which a reported commit shows that writes work."""
 
 
 class WriteState(StrEnum):
@@ -100,8 +102,8 @@ class Writes(Struct, frozen=True, kw_only=True):
             return cls(at=at, state=state, probes=probes, may_stop=True)
         is_unproven = not probes.work and at - inference.committed_at >= _RECENT_COMMIT
         if inference.work and inference.is_blind and is_unproven:
-            # Writes may have stopped just after the last commit, although it has counted until now.
-            doubted_since = min(inference.doubted_since, at - _RECENT_COMMIT)
+            # Writes may have stopped just after the last commit, even before that commit was reported.
+            doubted_since = min(inference.doubted_since, at - _RECENT_COMMIT - _REPORTED_WITHIN)
             inference = replace(inference, work=None, has_proof_of_work=False, doubted_since=doubted_since)
         if probes.fail or inference.work is False:
             state = WriteState.BLOCKED
