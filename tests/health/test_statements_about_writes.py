@@ -60,11 +60,11 @@ def test_a_rejected_token_pages_after_a_minute_without_a_commit_and_no_view_says
 
 
 def test_without_a_token_the_report_has_no_working_writes_after_the_last_commit():
-    """Nomad reports a commit up to 10 s late."""
-    sidecars = refused(writes=True).run(20)
+    """Nomad reports a commit up to 20 s late."""
+    sidecars = refused(writes=True).run(30)
     sidecars.writes = False
     periods = sidecars["n2"].health.writes.inferred
-    proven_until = periods[-1].end - 10
+    proven_until = periods[-1].end - 20
     sidecars.run(20)
     assert periods[-1].end == pytest.approx(proven_until, abs=2)
 

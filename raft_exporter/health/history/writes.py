@@ -17,10 +17,10 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.inputs.write_probe import SLOW_AFTER
 
-_REPORTED_WITHIN: Final = 10.0
-"""Seconds after which the slowest source has reported a commit."""
-_RECENT_COMMIT: Final = _REPORTED_WITHIN + 5.0
-"""Seconds for which a reported commit shows that writes work."""
+_RECENT_COMMIT: Final = 15.0
+"""Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
+_REPORTED_WITHIN: Final = 20.0
+"""Seconds by which the sign of a commit can be late. Without a token, Nomad's metrics are that old."""
 
 
 class WriteState(StrEnum):
