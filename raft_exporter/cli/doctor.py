@@ -57,8 +57,11 @@ def doctor(
 
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
-    checks. The journal is shown during a problem, for an hour after it, and with --all in a terminal.
-    During a problem, it also measures the server's process for two seconds.
+    checks.
+
+    The output has the server log from the systemd journal if there is a problem, or was one in the last hour.
+    In a terminal, --all always adds that log. During a problem, the command also measures the server's
+    process for two seconds.
     """
     log_file = None if no_log else log_file
     is_brief = sys.stdout.isatty() and not show_all
