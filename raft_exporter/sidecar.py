@@ -213,6 +213,7 @@ class Sidecar:
         view = cluster_view(self.state, self._now(), wall, self.health, self._node.system, runbook=runbook)
         return replace(
             view,
+            node=replace(view.node, product=self._node.product),
             recent_writes=recent_writes(self.health.writes, wall),
             cluster=self._config.cluster.name or "",
         )

@@ -164,6 +164,11 @@ class NodeSources:
         return None if self._api is None else self._api.system
 
     @property
+    def product(self) -> str | None:
+        """The same as :attr:`system`, but ``openbao`` once the server has shown that it is OpenBao."""
+        return None if self._api is None else self._api.product.name or self.system
+
+    @property
     def foreign_telemetry(self) -> list[str]:
         """The other systems that send their telemetry to this sidecar."""
         return [] if self._statsd is None else self._statsd.other_systems(self._now())

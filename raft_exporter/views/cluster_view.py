@@ -73,6 +73,8 @@ class NodeView(Struct, frozen=True):
     """The name or number of the user who owns the folder ``raft``, if the sidecar can see it."""
     data_dir: str | None = None
     """The setting ``node.data_dir``, even if the sidecar may not enter that directory."""
+    product: str | None = None
+    """The same as ``system``, but ``openbao`` for OpenBao, whose system is ``vault``."""
 
 
 class QuorumView(Struct, frozen=True):

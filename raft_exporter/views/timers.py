@@ -25,7 +25,7 @@ def timer_checks(state: ClusterState, now: float) -> Iterator[Check]:
         return
     if not reports_timers(node, now):
         text = "the sidecar gets no commit time, log store time or thread saturation from this server"
-        reason = ". A Vault standby reports them only in its telemetry" if node.is_standby else ""
+        reason = ". A standby reports them only in its telemetry" if node.is_standby else ""
         yield Check(_NAME, None, text + reason)
     elif Timer.MAIN_THREAD not in node.timers:
         yield Check(_NAME, None, "the sidecar gets no thread saturation from this server")

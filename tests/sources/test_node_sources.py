@@ -128,6 +128,17 @@ async def test_an_expired_token_is_refused(tmp_path):
         await sources.close()
 
 
+@pytest.mark.parametrize(("version", "product"), [("1.19.0", "vault"), ("2.7.2", "openbao")])
+async def test_openbao_keeps_the_system_vault_and_has_its_own_product(version, product):
+    answers = {
+        "/v1/sys/health": returns({"initialized": True, "sealed": True, "standby": True, "version": version}),
+        "/v1/sys/seal-status": returns({"sealed": True, "storage_type": "raft"}),
+    }
+    async with served(Node(answers)) as url, running(asking(url, kind="vault")) as sidecar:
+        await until(lambda: sidecar.view().node.product == product)
+        assert sidecar.view().node.system == "vault"
+
+
 async def test_missing_permissions_are_a_hint():
     answers = {
         "/v1/agent/self": denied(),

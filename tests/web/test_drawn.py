@@ -451,6 +451,23 @@ def test_the_page_shows_whether_the_cluster_accepts_writes(show):
     expect(writes).to_have_text("unknown")
 
 
+@pytest.mark.parametrize(("product", "name"), [("openbao", "OpenBao"), ("vault", "Vault"), (None, "Vault")])
+def test_the_page_names_the_product(show, product, name):
+    _, status_page = show(replace(THREE, node=replace(THREE.node, system="vault", product=product)))
+    status_page.open()
+    expect(status_page.page.locator("#cluster")).to_have_text(f"{name} cluster")
+
+
+def test_an_address_stays_on_one_line(show):
+    own = replace(member("n1"), address="bao-1.prod.example.org:8201")
+    _, status_page = show(cluster(own, member("n2", State.OFFLINE, Reason.REFUSED), member("n3")))
+    status_page.page.set_viewport_size({"width": 1280, "height": 800})
+    status_page.open()
+    addresses = status_page.page.locator("#members tbody th .note")
+    expect(addresses).to_have_count(3)
+    assert len({each.bounding_box()["height"] for each in addresses.all()}) == 1
+
+
 def test_the_page_links_the_pages_of_the_other_members(show):
     sidecar, status_page = show(THREE)
     sidecar.config = Config(cluster=ClusterConfig(name="orders"))

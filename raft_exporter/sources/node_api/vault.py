@@ -235,7 +235,7 @@ class VaultAdapter(Adapter):
         "the token needs read on sys/metrics, or the listener unauthenticated_metrics_access = true"
     )
     metrics_redirect = OptionalHint(
-        "a Vault standby needs unauthenticated_metrics_access = true in the telemetry block of its listener"
+        "a standby needs unauthenticated_metrics_access = true in the telemetry block of its listener"
     )
 
     def __init__(self, node: NodeConfig = NO_CONFIG) -> None:

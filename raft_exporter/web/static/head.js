@@ -21,7 +21,7 @@ const EFFECTS = {
 
 /** Update the head and the title. `name` is empty if the sidecar does not know the name of the cluster. */
 export function drawHead({ node, members, health }, name) {
-  const key = node.system ?? "raft";
+  const key = node.product ?? node.system ?? "raft";
   const system = `${SYSTEMS[key] ?? `${key.charAt(0).toUpperCase()}${key.slice(1)}`} cluster`;
   const size = members.length === 1 ? "1 member" : `${members.length || "no known"} members`;
   setText(byId("cluster"), name || system);
