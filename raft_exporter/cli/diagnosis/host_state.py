@@ -17,10 +17,11 @@ _PROC: Final = Path("/proc")
 _READ_ONLY: Final = {"ro", "emergency_ro"}
 """The mount options that mean read-only. Since Linux 6.15, ext4 shows ``emergency_ro`` after an error."""
 _BLOCKED_FOR: Final = 1.0
-"""A thread counts as blocked if a single wait for the disk lasts this many seconds.
+"""A thread counts as blocked if a single wait in the kernel lasts this many seconds.
 
 The threads of a busy server wait for the disk all the time, but each wait is much shorter.
 """
+_BLOCKED_BY: Final = "A wait for a disk, or for memory, can cause that."
 _PRESSURE: Final = {"io": ("I/O", 30.0), "memory": ("memory", 10.0), "cpu": ("a CPU", 50.0)}
 """For each file in /proc/pressure: the resource's name in the output, and a threshold in percent.
 
@@ -29,13 +30,13 @@ _PRESSURE: Final = {"io": ("I/O", 30.0), "memory": ("memory", 10.0), "cpu": ("a 
 
 
 def disk_faults(service: HostService, data_dir: str) -> list[str]:
-    """Return a sentence for each fault of the server's disk. ``data_dir`` can be empty."""
+    """Return the lines about a read-only data directory and blocked threads. ``data_dir`` can be empty."""
     faults = []
     if data_dir and _is_read_only(data_dir, is_servers_host=bool(service.process or service.units)):
         faults.append(f"The data directory {data_dir} is read-only. To see why, run dmesg -T.")
     if count := _blocked_threads(service.process_folders):
         threads = "1 thread of the server has" if count == 1 else f"{count} threads of the server have"
-        faults.append(f"{threads} been blocked for over {_BLOCKED_FOR:g} s, probably on the disk (state D).")
+        faults.append(f"{threads} been blocked for over {_BLOCKED_FOR:g} s (state D). {_BLOCKED_BY}")
     return faults
 
 

@@ -60,6 +60,12 @@ def test_only_a_thread_that_stays_in_one_wait_is_blocked(write, clock, later, co
     assert [each.startswith("1 thread of") for each in host_state.disk_faults(UNIT, "")] == [True] * count
 
 
+def test_a_blocked_thread_is_not_blamed_on_the_disk_because_a_memory_limit_blocks_it_too(write, clock):
+    write("7/task/8/status", "Name:\tvault\nState:\tD\nvoluntary_ctxt_switches:\t5\n")
+    (line,) = host_state.disk_faults(UNIT, "")
+    assert line.endswith("(state D). A wait for a disk, or for memory, can cause that.")
+
+
 def test_only_unusual_pressure_is_named(write):
     assert host_state.pressure() == []
     for resource, percent in {"io": 62.4, "memory": 12.0, "cpu": 20.0}.items():
