@@ -15,7 +15,7 @@ from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
 from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
-from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, process_lines
+from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, lines_without_problem, process_lines
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Severity
@@ -101,7 +101,7 @@ class Diagnosis:
 
     def _look_at_process(self) -> list[str]:
         if not self._is_unwell:
-            return []
+            return lines_without_problem(self.service)
         return process_lines(self.service, self._context.data_dir, self._now, is_starting=self._is_starting)
 
     @property
@@ -118,8 +118,10 @@ class Diagnosis:
     @property
     def has_problem(self) -> bool:
         """Whether there is a problem, or was one in the last hour. A crash counts, even without an alert."""
-        has_fault = bool(self._disk_faults) or any(each.is_fault for each in self._host_changes())
-        return self._is_unwell or self._had_problem or has_fault
+        has_fault = any(each.is_fault for each in self._host_changes())
+        return (
+            self._is_unwell or self._had_problem or has_fault or bool(self._disk_faults or self._of_process)
+        )
 
     def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
         """Return the first part of the output: the problems, and what is unusual about this host."""

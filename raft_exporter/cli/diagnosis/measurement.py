@@ -85,7 +85,7 @@ def measure(proc: Path, process: Path | None, data_dir: str) -> ProcessFigures |
     return result._replace(
         io_waiting=waits / _LOOKS if waiting is None else waiting,
         memory_limits=[*groups.memory_limits()],
-        open_files=_open_files(process),
+        open_files=open_files(process),
     )
 
 
@@ -102,8 +102,8 @@ def _read_bytes(process: Path) -> list[int]:
     return []
 
 
-def _open_files(process: Path) -> tuple[int, int] | None:
-    """Count the descriptors without following them, which would block on a hung disk."""
+def open_files(process: Path) -> tuple[int, int] | None:
+    """Return the number of descriptors, and their limit. Following them would block on a hung disk."""
     with suppress(OSError):
         if limit := re.search(r"(?m)^Max open files +(\d+)", (process / "limits").read_text()):
             return sum(1 for _ in (process / "fd").iterdir()), int(limit[1])

@@ -13,7 +13,7 @@ from typing import Final
 
 from raft_exporter.cli.diagnosis import programs
 from raft_exporter.cli.diagnosis.cgroups import MemoryLimit
-from raft_exporter.cli.diagnosis.measurement import SECONDS, ProcessFigures, measure
+from raft_exporter.cli.diagnosis.measurement import SECONDS, ProcessFigures, measure, open_files
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.health.inputs.durations import briefly, exactly
 
@@ -23,6 +23,7 @@ LONG_START: Final = 15.0
 _READS: Final = 10_000
 _COMPUTES: Final = 0.05
 """The bytes per second and the CPUs from which a process does more than a waiting one."""
+_NO_PROGRESS: Final = "neither reads nor computes"
 _SLOW_WRITE: Final = 0.1
 """Seconds from which a disk's write is slow. Even a rotating disk needs only a tenth of that."""
 _WAITS_FOR_IO: Final = 0.4
@@ -55,15 +56,34 @@ def process_lines(service: HostService, data_dir: str, now: float, *, is_startin
     if found is None:
         return []
     start = [_start(service, found, now)] if is_starting else []
-    return [*filter(None, (*start, _disk(found), _cpu(found), _memory(found), _open_files(found)))]
+    return [*filter(None, (*start, _disk(found), _cpu(found), _memory(found), _files(found.open_files)))]
+
+
+def lines_without_problem(service: HostService) -> list[str]:
+    """Return the line about open files near their limit, which needs no time to measure.
+
+    A server at that limit keeps working on its open connections, so its sidecar may see no problem.
+    """
+    return [*filter(None, (_files(open_files(each)) for each in service.process_folders[:1]))]
 
 
 def _start(service: HostService, found: ProcessFigures, now: float) -> str:
     age = now - service.process.started_at if service.process else 0.0
     if age < LONG_START:
         return ""
+    progress = _progress(found)
+    step = [_way_out(service)] if _NO_PROGRESS in progress else []
     return " ".join(
-        (f"The server is still starting, after {exactly(age)}.", _progress(found), *_deadline(service, age))
+        (f"The server is still starting, after {exactly(age)}.", progress, *_deadline(service, age), *step)
+    )
+
+
+def _way_out(service: HostService) -> str:
+    """Return the step for a start without progress. Two seconds do not prove that it is stuck."""
+    command = f" (systemctl stop {service.units[0]['Id']})" if len(service.units) == 1 else ""
+    return (
+        f"If several runs of doctor show no progress, stop the server{command}, fix what it waits for, and "
+        "start it."
     )
 
 
@@ -78,7 +98,7 @@ def _progress(found: ProcessFigures) -> str:
     )
     reads = f"reads {_size(rate)} a second" if rate >= _READS else ""
     waits = "waits for I/O" if (found.io_waiting or 0.0) >= _WAITS_FOR_IO else ""
-    does = " and ".join(filter(None, (reads or waits, computes))) or "neither reads nor computes"
+    does = " and ".join(filter(None, (reads or waits, computes))) or _NO_PROGRESS
     return f"It has read {_size(max(after.read_bytes))}, and now {does}."
 
 
@@ -136,8 +156,8 @@ def _memory(found: ProcessFigures) -> str:
     )
 
 
-def _open_files(found: ProcessFigures) -> str:
-    count, limit = found.open_files or (0, 1)
+def _files(count_and_limit: tuple[int, int] | None) -> str:
+    count, limit = count_and_limit or (0, 1)
     return f"The server has {count} open files, and its limit is {limit}." * (count >= _NEAR_LIMIT * limit)
 
 

@@ -1,12 +1,18 @@
 """What ``doctor`` measures of the server's process. Folders stand in for /proc and /sys/fs/cgroup."""
 
+import io
 import os
 import threading
 
 import pytest
+from rich.console import Console
 
 from raft_exporter.cli.diagnosis import measurement, process_lines, programs
+from raft_exporter.cli.diagnosis.context import ClusterContext
+from raft_exporter.cli.diagnosis.evidence import Diagnosis
+from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.service import HostService, ServerProcess
+from raft_exporter.views.cluster_view import HealthView
 from tests.cluster.story import examples
 
 UNIT = "system.slice/vault.service"
@@ -85,7 +91,6 @@ def test_ordinary_load_and_a_normal_start_get_no_line(host):
             "reads 20 MiB a second and uses 0.50 CPUs",
         ),
         "it maps its file": (process(read_bytes=MIB), "reads 512 KiB a second"),
-        "it waits for a lock": (process(rchar=20 * MIB + 500), "neither reads nor computes"),
         "one read takes seconds": (pressure("io", 95), "waits for I/O"),
     },
 )
@@ -94,6 +99,16 @@ def test_a_slow_start_shows_its_age_its_progress_and_its_end(host, later, does):
     line = host.lines(later, age=70.0)[0]
     assert line.startswith("The server is still starting, after 1 min 10 s.")
     assert line.endswith(f"and now {does}. systemd will end it in 20 s (TimeoutStartSec).")
+
+
+def test_a_start_without_progress_gets_the_way_out(host):
+    host.unit["SubState"] = "start"
+    (line,) = host.lines(process(rchar=20 * MIB + 500), age=70.0)
+    assert line.endswith(
+        "and now neither reads nor computes. systemd will end it in 20 s (TimeoutStartSec). If several runs "
+        "of doctor show no progress, stop the server (systemctl stop vault.service), fix what it waits for, "
+        "and start it."
+    )
 
 
 @examples(
@@ -187,6 +202,19 @@ def test_cache_counts_if_the_server_waits_for_memory(host):
 def test_open_files_near_their_limit_are_shown(host):
     host.write({f"proc/7/fd/{number}": "" for number in range(9)})
     assert host.lines() == ["The server has 9 open files, and its limit is 10."]
+
+
+@pytest.mark.parametrize("count", [8, 10])
+def test_open_files_near_their_limit_are_shown_at_once_even_without_a_problem(host, monkeypatch, count):
+    host.write({f"proc/7/fd/{number}": "" for number in range(count)})
+    monkeypatch.setattr(HostChanges, "read", lambda *_, **__: [])
+    diagnosis, began = Diagnosis(ClusterContext(HealthView("ok", ()), ()), is_troubled=False), host.clock.now
+    found = ServerProcess(host.root / "proc/7", [], 0.0, is_paused=False, listens=True)
+    diagnosis.read_host(HostService("vault", [], found), with_journal=False)
+    shown = io.StringIO()
+    Console(file=shown).print(*diagnosis.answer("", is_brief=True))
+    assert ("has 10 open files" in shown.getvalue(), diagnosis.has_problem) == (count == 10, count == 10)
+    assert host.clock.now == began
 
 
 def test_a_process_that_ends_meanwhile_gets_no_line(host):
