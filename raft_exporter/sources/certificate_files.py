@@ -10,7 +10,6 @@ import base64
 import ipaddress
 import math
 import re
-import ssl
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
@@ -97,15 +96,18 @@ def _limiting(key: str, path: str, pem: bytes) -> CertificateFile | None:
     with suppress(ValueError, IndexError):
         choose = max if Purpose.of(key) is Purpose.CA else min
         limiting = choose(certificates_in(pem), key=lambda each: each.unix_end)
-        names = _first_names(pem) if Purpose.of(key) is Purpose.SERVED else ()
-        return CertificateFile(key, path, limiting, names)
+        names = names_in(first_certificate(pem)) if Purpose.of(key) is Purpose.SERVED else ()
+        return CertificateFile(key, path, limiting, tuple(names))
     return None
 
 
-def _first_names(pem: bytes) -> tuple[str, ...]:
-    """Return the names of the first certificate in a file, which is the one that clients check."""
-    text = pem.decode(errors="replace").partition(ssl.PEM_HEADER)[2].partition(ssl.PEM_FOOTER)[0]
-    return tuple(names_in(base64.b64decode(text)))
+def first_certificate(pem: bytes) -> bytes:
+    """Return the first certificate in PEM data as DER. In a chain, that is the one whose names count.
+
+    ValueError if there is none, or if its encoding is damaged.
+    """
+    text, *_ = _PEM.findall(pem)
+    return base64.b64decode(text)
 
 
 def chain_end(pem: str) -> float:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import glob
 import os
 import re
@@ -89,13 +90,15 @@ def read_pem(name: str, path: Path) -> Content:
 
 
 def read_text(path: Path) -> str:
-    """Return a text without its byte order mark. ``-`` is standard input. SetupError if that fails."""
+    """Return UTF-8 text without its byte order mark. ``-`` is standard input. SetupError if that fails."""
     try:
         with click.open_file(str(path), "rb") as file:
             content: bytes = file.read(_MAX_BYTES)
-            return content.decode("utf-8-sig", errors="replace")
     except OSError as error:
         raise SetupError(f"{path}: {system_reason(error)}") from error
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        raise SetupError(f"{path} begins with the byte order mark (BOM) of UTF-16: save it as UTF-8")
+    return content.decode("utf-8-sig", errors="replace")
 
 
 def write_file(path: Path, text: str, group: int | None = None) -> None:

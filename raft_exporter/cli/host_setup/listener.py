@@ -21,7 +21,7 @@ from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError, SetupError, TlsFilesError
-from raft_exporter.sources.certificate_files import names_in
+from raft_exporter.sources.certificate_files import first_certificate, names_in
 from raft_exporter.sources.tls import is_plain_answer, sign_of, tls_context
 from raft_exporter.web.client import cause_of
 
@@ -191,7 +191,7 @@ def _server_name(names: list[str], url: str) -> str | None:
 
 def _first_certificate(chain: Content) -> bytes:
     try:
-        return ssl.PEM_cert_to_DER_cert("".join(chain.text.partition(ssl.PEM_FOOTER)[:2]))
+        return first_certificate(chain.text.encode())
     except ValueError as error:
         raise SetupError(f"{chain.origin}: expected a certificate as PEM") from error
 

@@ -67,8 +67,7 @@ def check_folder(folder: Path, names: Sequence[str]) -> None:
             )
     if error := _handshake(server, folder, None):
         raise SetupError(_untrusted(folder, error))
-    first = "".join(texts[CERT_FILE].partition(ssl.PEM_FOOTER)[:2])
-    has = certificate_files.names_in(ssl.PEM_cert_to_DER_cert(first))
+    has = certificate_files.names_in(certificate_files.first_certificate(texts[CERT_FILE].encode()))
     if name := next(filter(_OF_A_SERVER.fullmatch, has), None):
         raise SetupError(
             f"{folder / CERT_FILE} is the certificate of a server ({one_line(name)}), and its key would let "

@@ -7,8 +7,12 @@ import pytest
 import trustme
 
 from lab.certificates import write_tls_dir
+from raft_exporter.cli.host_setup import tls_folder
 from raft_exporter.cli.host_setup.tls_folder import check_folder, folder_warnings
+from raft_exporter.config import web_file
+from raft_exporter.health.inputs.certificates import SERVED_KEY
 from raft_exporter.runtime.errors import SetupError
+from raft_exporter.sources import certificate_files
 
 ROOT = trustme.CA()
 CA = ROOT.create_child_ca()
@@ -57,6 +61,22 @@ def test_a_ca_with_a_byte_order_mark_is_refused_because_prometheus_gets_a_copy(t
     file = write_tls_dir(tmp_path, CA, HOST) / "ca.crt"
     file.write_bytes(codecs.BOM_UTF8 + file.read_bytes())
     assert fault(tmp_path).startswith("ca.crt begins with a byte order mark (BOM), which Prometheus rejects")
+
+
+def test_the_sidecar_serves_a_certificate_and_a_key_with_byte_order_marks(tmp_path):
+    write_tls_dir(tmp_path, CA, HOST)
+    for file in (tmp_path / "tls.crt", tmp_path / "tls.key"):  # as after cat of several such files
+        file.write_bytes(file.read_bytes().replace(b"-----BEGIN", codecs.BOM_UTF8 + b"-----BEGIN"))
+    check_folder(tmp_path, [HOST])
+    (tmp_path / "web.yml").write_text("tls_server_config: {cert_file: tls.crt, key_file: tls.key}")
+    assert tls_folder._handshake(web_file.load(tmp_path / "web.yml").context, tmp_path, HOST) is None
+    assert certificate_files.read(SERVED_KEY, str(tmp_path / "tls.crt")).names == (HOST,)
+
+
+def test_a_file_in_utf_16_is_refused_with_that_cause(tmp_path):
+    file = write_tls_dir(tmp_path, CA, HOST) / "tls.crt"
+    file.write_text(file.read_text(), encoding="utf-16")
+    assert fault(tmp_path) == "tls.crt begins with the byte order mark (BOM) of UTF-16: save it as UTF-8"
 
 
 def test_a_common_name_is_not_enough_for_prometheus(tmp_path):
