@@ -249,6 +249,7 @@ class Sidecar:
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
             certificate_files=self._certificates.files,
+            has_unusable_file=self._reloader.has_unusable_file,
             served_name=expected_name(
                 config.reports, self.state.own.server.address if self.state.own else ""
             ),

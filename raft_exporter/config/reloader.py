@@ -76,6 +76,11 @@ class Reloader:
         """The result of the reloads so far."""
         return Reloads(successful=not self._failures, succeeded_at=self._succeeded_at)
 
+    @property
+    def has_unusable_file(self) -> bool:
+        """Whether a reload has failed at a file that the configuration names, such as a certificate."""
+        return bool(self._failures - {_Failure.CONFIGURATION})
+
     async def reload(self) -> Sequence[str]:
         """Read the configuration and apply its reloadable keys. Return the changed keys that need a restart.
 

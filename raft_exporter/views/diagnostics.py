@@ -35,6 +35,7 @@ from raft_exporter.health.checks.needs import (
     unheard_main_loops,
 )
 from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
+from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
@@ -96,6 +97,8 @@ class DiagnosticsInput(Struct, frozen=True):
     ``health/checks/needs.py``).
     """
     certificate_files: Sequence[CertificateFile] = ()
+    has_unusable_file: bool = False
+    """Whether a reload has failed at a file, so that the served certificate may not be the one on disk."""
     served_name: str = ""
     """The name for which the sidecar's own certificate must be valid. Empty if that is unknown."""
     unreadable_files: Mapping[str, str] = {}
@@ -131,6 +134,10 @@ _SILENT = {
 _RESTORE_FILE = (
     "the sidecar needs this file at its next start: restore it, and let the sidecar's user read it. "
     "raft-exporter setup does that for the files that it has written"
+)
+_FIX_RELOAD = (
+    'search the sidecar\'s log for "reload failed", and fix the file that it names. Until then, do not '
+    "restart the sidecar, because it may not start"
 )
 _REPLACE_CERTIFICATE = (
     "the server's certificate is not trusted: give it one that the other servers accept, and reload it"
@@ -206,6 +213,11 @@ def _needs_log(state: ClusterState, around: DiagnosticsInput, now: float) -> boo
 
 def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
     for file in around.certificate_files:
+        if file.purpose is Purpose.SERVED and around.has_unusable_file:
+            ends = expiry(file.certificate.unix_end - around.unix_time)
+            text = f"a reload has failed. The sidecar still serves {file.path} as loaded before, which {ends}"
+            yield Check("certificate", False, text, _FIX_RELOAD)
+            continue
         if file.purpose is Purpose.SERVED and lacks_name(file.names, around.served_name):
             has = one_line(", ".join(file.names)) or "no name"
             text = f"{file.path} is not valid for {around.served_name}. It has {has}"

@@ -16,6 +16,7 @@ from aiohttp import ClientSession, encode_basic_auth
 from msgspec.structs import replace
 from prometheus_client.parser import text_string_to_metric_families
 
+from lab.certificates import write_tls_dir
 from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config import reloader, web_file
 from raft_exporter.config.reloader import Reloader
@@ -35,6 +36,7 @@ from raft_exporter.config.schema import (
 from raft_exporter.runtime.dns_lookups import MAX_LOOKUPS, LookupThreads
 from raft_exporter.runtime.errors import ConfigError, RaftExporterError, StartError
 from raft_exporter.sidecar import Sidecar
+from raft_exporter.sources import certificate_files
 from tests.running_sidecar import RaftPort, configuration, connect_observer, states
 from tests.waiting import until
 
@@ -326,6 +328,29 @@ async def test_a_renewed_file_does_not_hide_a_configuration_that_is_not_in_use(c
         it.fault = None
         await it.to(reports=ReportsConfig())
         assert it.sidecar._reloader.reloads.successful
+
+
+async def test_doctor_does_not_pass_the_loaded_certificate_while_its_renewal_is_unusable(file, monkeypatch):
+    monkeypatch.setattr(certificate_files, "_INTERVAL", 0.01)
+
+    def shown():
+        return [each for each in it.sidecar.checkup().checks if each.name == "certificate"]
+
+    write_tls_dir(file.parent, trustme.CA().create_child_ca(), "127.0.0.1")
+    key, usable = file.with_name("tls.key"), file.with_name("tls.key").read_bytes()
+    async with running_with(file) as it:
+        file.write_text(file.read_text() + "\ntls_server_config: {cert_file: tls.crt, key_file: tls.key}\n")
+        await until(shown)
+        it.fault = ConfigError(["c.yml: no"])  # a fault elsewhere says nothing about the certificate
+        with pytest.raises(ConfigError):
+            await it.sidecar.reload()
+        assert [each.ok for each in shown()] == [True]
+
+        trustme.CA().private_key_pem.write_to_path(key)
+        await until(lambda: not shown()[0].ok)
+        assert "a reload has failed" in shown()[0].text
+        key.write_bytes(usable)
+        await until(lambda: shown()[0].ok)
 
 
 async def test_a_file_that_is_moved_back_ends_the_failure(file):
