@@ -37,6 +37,7 @@ class TemplateContext(Struct, frozen=True):
     """Fills member names and system commands into alert texts.
 
     ``{member}`` stands for the members that a text is about, ``{others}`` for the other voters.
+    Those are joined with "or", so ``{others}`` fits only a prohibition, such as "Do not restart {others}".
     """
 
     names: Sequence[str]

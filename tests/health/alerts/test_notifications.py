@@ -119,6 +119,11 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
         assert "copy" in before.lower() or not after, alert.step
 
 
+def test_voters_are_joined_with_or_only_in_a_prohibition():
+    """In "Keep n1 or n3 running", the reader would take one of them to be enough."""
+    assert set(re.findall(r"(\S+ \S+) n\d or n\d", " ".join(written().split()))) == {"not restart"}
+
+
 def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
     story, names_cause = Sidecars()["n1"], {"two_clusters", "leader_stalled", "leader_deposed", "test_alert"}
     for check in CHECKS:
