@@ -24,10 +24,8 @@ _REQUESTS: Final = (
     (re.compile(r"\.route\.(?!rollback)([a-z-]+)\.(.+?)-?$"), "{0} on {1}"),
     # Consul times the requests to its own API, and the writes that any agent forwards.
     (re.compile(r"\.api\.http$"), "{method} {path}"),
-    (
-        re.compile(r"(?<!\.nomad)(?<!\.raft)\.fsm\.(?!persist|snapshot|restore)(.+)$"),
-        "a write of the type {0}",
-    ),
+    # Only its own "fsm" directly follows the prefix. Raft, the log stores and Nomad have that word too.
+    (re.compile(r"^(?!raft)[^.]+\.fsm\.(?!persist|snapshot|restore)(.+)$"), "a write of the type {0}"),
     # Nomad counts the calls of each endpoint. Its own schedulers write to "eval" all the time.
     (re.compile(r"\.nomad\.rpc\.(?!eval\.write)(\w+)\.(read|write|list)$"), "{1} on {0}"),
 )

@@ -17,6 +17,15 @@ def sample(name, count, **labels):
             [sample("vault.route.update.auth-token-", 50), sample("vault.route.rollback.sys-", 90)],
             "update on auth-token",
         ),
+        "Vault, with fewer requests than measurements of its state machine": (
+            [
+                sample("vault.route.update.kv-", 50),
+                sample("vault.raft.thread.fsm.saturation", 90),
+                sample("vault.raft_storage.fsm.get", 90),
+                sample("vault.raft_storage.bolt.write.time.fsm.vault", 90),
+            ],
+            "update on kv",
+        ),
         "Consul, directly": (
             [
                 sample("consul.api.http", 50, method="GET", path="v1_kv_"),
