@@ -218,7 +218,7 @@ QUICK, SLOW, FAR = measuring(0.004), measuring(0.3), measuring(0.004, round_trip
         ([SLOW] * 5, "The disks of the leader and its followers are slow.", "and 300 ms on n3, n4 and n5."),
         ([QUICK, QUICK, *[SLOW] * 3], FOLLOWERS, "and 300 ms on n3, n4 and n5."),
         ([QUICK, *[FAR] * 4], NETWORK, "600 ms"),
-        ([measuring(0.004, busy=0.9), *[QUICK] * 4], "The leader n1 is overloaded.", "busy for 90 %"),
+        ([measuring(0.004, busy=0.9), *[QUICK] * 4], "Raft is busy on the leader n1.", "busy for 90 %"),
         ([measuring(0.3, busy=0.9), *[QUICK] * 4], "The leader n1 has a slow disk.", "300 ms"),
         # Only the leader has metrics, as on Vault.
         (
@@ -228,7 +228,7 @@ QUICK, SLOW, FAR = measuring(0.004), measuring(0.3), measuring(0.004, round_trip
         ),
         ([appending(0.3, 0.3), *[NEAR] * 4], STORES_AND_WAITS, "300 ms on the leader. The leader waits"),
         ([appending(0.004, 0.3), *[NEAR] * 4], WAITS, "4 ms on the leader. The leader waits 300 ms"),
-        ([appending(0.004, 0.3, busy=0.84), *[NEAR] * 4], "The leader n1 is overloaded.", "busy for 84 %"),
+        ([appending(0.004, 0.3, busy=0.84), *[NEAR] * 4], "Raft is busy on the leader n1.", "busy for 84 %"),
         ([appending(0.004, 1.2), *[measuring(None, round_trip=0.6)] * 4], NETWORK, "600 ms"),
         # A busy thread may wait for a disk whose time is unknown.
         ([measuring(None, busy=0.9), *[QUICK] * 4], "", "1.5 s. Writes"),

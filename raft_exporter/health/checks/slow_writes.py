@@ -74,10 +74,11 @@ STORES_AND_WAITS: Final = Cause(
 )
 BUSY_LEADER: Final = Cause(
     "busy_leader",
-    "Run raft-exporter doctor on {member}: it shows a CPU limit, and the most frequent request. Limit the "
-    "clients that write more than usual, or add CPU.",
-    "The leader {member} is overloaded.",
+    "Run raft-exporter doctor on {member}: it shows a CPU limit, a wait for the disk, and the most frequent "
+    "request. If clients write more than usual, limit them.",
+    "Raft is busy on the leader {member}.",
 )
+"""The cause if one of Raft's threads is busy. That need not be overload: it may wait for a throttled disk."""
 NETWORK: Final = Cause(
     "network",
     "Check the network between {member} and the followers for delay, loss or a saturated link. If only the "
