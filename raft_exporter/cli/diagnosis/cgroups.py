@@ -18,6 +18,8 @@ _UNLIMITED: Final = 2**62
 """cgroup v1 shows a number above this one in place of "max"."""
 _V2: Final = ""
 """The controller by which /proc/PID/cgroup names the tree of cgroup v2."""
+_IO_LIMITS: Final = {"wiops": "write_iops", "wbps": "write_bps", "riops": "read_iops", "rbps": "read_bps"}
+"""The kinds of I/O limits in cgroup v2, each with its name in v1."""
 
 
 class Group(NamedTuple):
@@ -65,6 +67,15 @@ class MemoryLimit(NamedTuple):
     waiting: float | None
 
 
+class IoLimit(NamedTuple):
+    """A group's limit for one disk, in requests or bytes per second. ``kind`` is as in io.max: "wiops"."""
+
+    group: PurePath
+    device: str
+    kind: str
+    per_second: int
+
+
 class ControlGroups:
     """The control groups of the process whose folder in /proc is ``process``."""
 
@@ -94,6 +105,14 @@ class ControlGroups:
                 used = sum(group.numbers("memory.current", "memory.usage_in_bytes"))
                 unused = max(group.counter("memory.stat", f"{each}inactive_file") for each in ("", "total_"))
                 yield MemoryLimit(group.name, limit, used, max(used - unused, 0), group.waiting("memory"))
+
+    def io_limits(self) -> Iterator[IoLimit]:
+        """Yield the I/O limits of each group, those for writes first. Each device is MAJOR:MINOR."""
+        for group in self._groups("blkio"):
+            for kind, in_v1 in _IO_LIMITS.items():
+                text = group.text("io.max") + group.text(f"blkio.throttle.{in_v1}_device")
+                for device, limit in re.findall(rf"(?m)^(\d+:\d+) (?:.*{kind}=)?(\d+)", text):
+                    yield IoLimit(group.name, device, kind, int(limit))
 
     def io_waiting(self) -> float | None:
         """Return the share of the last 10 s in which the process's own group waited for I/O.

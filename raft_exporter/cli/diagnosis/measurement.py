@@ -14,7 +14,7 @@ from contextlib import suppress
 from pathlib import Path, PurePath
 from typing import Final, NamedTuple
 
-from raft_exporter.cli.diagnosis.cgroups import ControlGroups, CpuLimit, MemoryLimit
+from raft_exporter.cli.diagnosis.cgroups import ControlGroups, CpuLimit, IoLimit, MemoryLimit
 from raft_exporter.cli.diagnosis.host_state import waiting_threads
 from raft_exporter.cli.diagnosis.mounts import mount_of
 
@@ -54,6 +54,8 @@ class ProcessFigures(NamedTuple):
     after: KernelCounters
     io_waiting: float | None = None
     """The share of the time in which the server waits for I/O."""
+    io_limits: Sequence[IoLimit] = ()
+    """Each has the name of its device, if the kernel lists that."""
     memory_limits: Sequence[MemoryLimit] = ()
     open_files: tuple[int, int] | None = None
     """The number of the process's file descriptors, and their limit."""
@@ -84,6 +86,10 @@ def measure(proc: Path, process: Path | None, data_dir: str) -> ProcessFigures |
     waiting = groups.io_waiting()
     return result._replace(
         io_waiting=waits / _LOOKS if waiting is None else waiting,
+        io_limits=[
+            each._replace(device=disk.name) if (disk := _disk(proc, {each.device})) else each
+            for each in groups.io_limits()
+        ],
         memory_limits=[*groups.memory_limits()],
         open_files=open_files(process),
     )

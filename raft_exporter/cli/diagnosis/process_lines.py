@@ -7,14 +7,15 @@ the leader's load, which a starting server does not get, there are at most five.
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath
 from typing import Final
 
 from raft_exporter.cli.diagnosis import programs
-from raft_exporter.cli.diagnosis.cgroups import MemoryLimit
+from raft_exporter.cli.diagnosis.cgroups import IoLimit, MemoryLimit
 from raft_exporter.cli.diagnosis.measurement import SECONDS, ProcessFigures, measure, open_files
 from raft_exporter.cli.diagnosis.service import HostService
+from raft_exporter.cluster.names import listed
 from raft_exporter.health.inputs.durations import briefly, exactly
 
 _PROC: Final = Path("/proc")
@@ -127,7 +128,22 @@ def _disk(found: ProcessFigures) -> str:
     elif before and after and before.in_progress and after.completed == before.completed:
         sentences.append(f"The data disk {after.name} has completed no request in {SECONDS:g} s.")
         is_unusual = True
+    if (waiting or 0.0) >= _WAITS_FOR_IO and found.io_limits:
+        sentences.append(_io_limit(found.io_limits))
     return " ".join(sentences) if is_unusual else ""
+
+
+def _io_limit(limits: Sequence[IoLimit]) -> str:
+    """Return a sentence with the first group's limits. The kernel does not count how often they apply."""
+
+    def rate(limit: IoLimit) -> str:
+        what = "writes" if limit.kind.startswith("w") else "reads"
+        amount = f"{_size(limit.per_second)} of" if limit.kind.endswith("bps") else limit.per_second
+        return f"{amount} {what} a second on {limit.device}"
+
+    group = limits[0].group
+    rates = [rate(each) for each in limits if each.group == group]
+    return f"An I/O limit allows {_name(group)} {listed(rates)}."
 
 
 def _cpu(found: ProcessFigures) -> str:

@@ -36,10 +36,12 @@ class Host:
             "cgroup2 none rw": "",
             "cgroup none rw,cpu,cpuacct": "/cpu",
             "cgroup none rw,memory": "/memory",
+            "cgroup none rw,blkio": "/blkio",
         }
         lines = [f"3 1 0:9 / {self.root}/sys{folder} rw - {kind}" for kind, folder in trees.items()]
         data = f"2 1 8:16 / {self.root}/data rw shared:1 - ext4 /dev/sdb rw"
-        groups = f"0::/{UNIT}\n" if version == 2 else f"4:cpu,cpuacct:/{UNIT}\n3:memory:/{UNIT}\n"
+        controllers = [""] if version == 2 else ["cpu,cpuacct", "memory", "blkio"]
+        groups = "".join(f"0:{each}:/{UNIT}\n" for each in controllers)
         mounted = lines[:1] if version == 2 else lines[1:]
         self.write({"proc/self/mountinfo": "\n".join([data, *mounted]), "proc/7/cgroup": groups})
 
@@ -152,6 +154,29 @@ def test_a_slow_disk_is_shown(host, before, later, line):
     host.write(before)
     (found,) = host.lines(later)
     assert line in found
+
+
+@pytest.mark.parametrize("group", [UNIT, "system.slice"])
+@pytest.mark.parametrize("version", [1, 2])
+def test_an_io_limit_is_shown_only_while_the_server_waits(host, version, group):
+    host.use_cgroups(version)
+    of_v1 = {
+        "blkio.throttle.write_iops_device": "8:16 6\n",
+        "blkio.throttle.read_bps_device": f"8:0 {5 * MIB}\n",
+    }
+    of_v2 = {
+        "io.max": f"8:16 rbps=max wbps=max riops=max wiops=6\n"
+        f"8:0 rbps={5 * MIB} wbps=max riops=max wiops=max\n"
+    }
+    folder, files = (f"sys/blkio/{group}", of_v1) if version == 1 else (f"sys/{group}", of_v2)
+    host.write({f"{folder}/{name}": text for name, text in files.items()})
+    assert host.lines() == []
+    host.write({"proc/7/task/8/status": "Name:\tv\nState:\tD\n"})
+    (line,) = host.lines()
+    assert line.endswith(
+        f"An I/O limit allows the cgroup {group.split('/')[-1]} 6 writes a second on sdb and 5 MiB of reads "
+        "a second on sda."
+    )
 
 
 def cpu(folder, periods, throttled):
