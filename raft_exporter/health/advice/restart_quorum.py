@@ -159,8 +159,8 @@ def _missing_evidence(
     may_write = asked.verdict.writes.inference.work is not False
     without_log = [voter for voter in counting if health.log.behind.get(voter) is None and may_write]
     if len(counting) - len(without_log) < needed:
-        lacks_setting = LOGS in health.missing_sources
-        how = " Run raft-exporter doctor: it names the missing setting." if lacks_setting else ""
+        lacks_source = LOGS in health.missing_sources
+        how = " Run raft-exporter doctor to see why." if lacks_source else ""
         yield f"The sidecar can't see the log of {state.names_of(without_log)}, so it may be behind.{how}"
     elif health.sidecar.uses_reports and not _are_connected(asked, counting, quorum):
         yield (

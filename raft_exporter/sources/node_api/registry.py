@@ -24,11 +24,12 @@ from urllib.parse import urlsplit
 from msgspec.json import Decoder
 
 from raft_exporter.config.schema import ApiConfig, ApiKind, System, TlsConfig
-from raft_exporter.runtime.errors import NodeError
+from raft_exporter.runtime.errors import NodeError, RedirectError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.node_api.adapter import Adapter, basic_authentication, read
+from raft_exporter.sources.node_api.adapter import Adapter, basic_authentication, decode, successful
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.described import GaugeAdapter, JsonAdapter
+from raft_exporter.sources.node_api.throttle import IS_LIMITED
 
 
 def _import(system: System) -> type[Adapter]:
@@ -43,10 +44,11 @@ _NAMES: Final = sorted((name for adapter in SYSTEMS.values() for name in adapter
 NAMES: Final = f"{', '.join(_NAMES[:-1])} or {_NAMES[-1]}"
 """The names of all systems, for messages."""
 _ANY: Final[Decoder[object]] = Decoder()
-_OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "malformed", "redirect"}
+_OTHER_SYSTEM: Final = {"status", "not_found", "permission", "content_type", "malformed"}
 """The errors of a request for a system's detection path after which the next system is tried.
 
-They mean only that the node runs a different system. Any other error, such as a timeout, ends the detection.
+They mean only that the node runs a different system, as does a redirect. Any other error, such as a timeout
+or a rate limit, ends the detection.
 """
 
 
@@ -96,14 +98,21 @@ async def detect_system(api: Api) -> System:
     """Detect which system a node runs. NodeError if it does not answer, or if the system is unknown."""
     refused: list[str] = []
     for system, adapter in SYSTEMS.items():
+        path = adapter.detection_path
         try:
-            if adapter.recognizes(await read(api, adapter.detection_path, _ANY)):
+            answer = await api.get(path)
+        except RedirectError:
+            continue
+        if Adapter.is_limited(answer):
+            raise NodeError("status", f"{path}: {IS_LIMITED}")
+        try:
+            if adapter.recognizes(decode(path, successful(path, answer), _ANY)):
                 return system
         except NodeError as error:
             if error.reason not in _OTHER_SYSTEM:
                 raise
             if error.reason == "permission":
-                refused.append(adapter.detection_path)
+                refused.append(path)
     for system, adapter in SYSTEMS.items():
         if adapter.protects_detection_path and refused == [adapter.detection_path]:
             return system

@@ -33,7 +33,7 @@ _REMEMBERED: Final = 60.0
 """Seconds for which the server still counts as overloaded after the sidecar last paused its requests."""
 
 _IS_SLOW: Final = "the server responds slowly"
-_IS_LIMITED: Final = "the server is rate-limiting requests (status 429)"
+IS_LIMITED: Final = "the server is rate-limiting requests or connections (status 429)"
 
 _Request = Callable[[], Coroutine[Any, Any, HttpAnswer]]
 
@@ -119,7 +119,7 @@ class Throttle:
         if endpoint.refusal is not None:
             again = now - endpoint.refused_at < _REMEMBERED
             endpoint.refused_at, endpoint.pause = now, min(2 * endpoint.pause if again else 2, _LIMITED_PAUSE)
-            self._pause(endpoint, endpoint.pause, _IS_LIMITED)
+            self._pause(endpoint, endpoint.pause, IS_LIMITED)
         elif late_after is not None and endpoint.late >= _SLOW:
             self._pause(endpoint, min(2 * late_after, _SLOW_PAUSE), _IS_SLOW)
 

@@ -194,6 +194,12 @@ async def test_an_unknown_system_is_an_error(answers, words):
     assert "expected one of vault, nomad, consul, rqlite" in str(error)
 
 
+async def test_a_server_at_its_limit_of_connections_is_no_unknown_system():
+    too_many = returns(b"Your IP is issuing too many concurrent connections", 429, "text/plain")
+    async with served(Node({"/v1/sys/seal-status": too_many})) as url, client(url) as api:
+        await failure(detect_system(api), "status", "rate-limiting requests or connections (status 429)")
+
+
 async def test_detection_fails_when_the_node_does_not_answer():
     node = Node({"/v1/sys/seal-status": hangs, "/status": returns(rqlite_status())})
     async with served(node) as url, client(url, within=HASTE) as api:
