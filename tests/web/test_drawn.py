@@ -460,7 +460,8 @@ def test_the_page_names_the_product(show, product, name):
 
 def test_an_address_stays_on_one_line(show):
     own = replace(member("n1"), address="bao-1.prod.example.org:8201")
-    _, status_page = show(cluster(own, member("n2", State.OFFLINE, Reason.REFUSED), member("n3")))
+    with_long_reason = overridden(member("n2"), "ann", "the disk is being swapped, " * 6)
+    _, status_page = show(cluster(own, with_long_reason, member("n3")))
     status_page.page.set_viewport_size({"width": 1280, "height": 800})
     status_page.open()
     addresses = status_page.page.locator("#members tbody th .note")
