@@ -71,7 +71,12 @@ class SteadyTexts:
         details, steps = {}, {}
         worded, self._causes = self._causes, {}
         for problem in problems:
-            form = problem.key, problem.cause, problem.missing, *map(self._state.name_of, problem.members)
+            form = (
+                problem.key,
+                problem.cause,
+                problem.specific_summary,
+                *map(self._state.name_of, problem.members),
+            )
             if form not in worded:
                 about = TemplateContext.of(self._state.members, self._state.name_of, sidecar, problem.members)
                 worded[form] = what_is_wrong(problem, about).cause

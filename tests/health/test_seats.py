@@ -112,7 +112,9 @@ def test_two_voters_leave_and_only_one_returns_without_a_vote():
     run(story, 20, [1, 2, 3], ())
     story.take(Configuration((SERVERS[0], replace(SERVERS[1], suffrage=Suffrage.NONVOTER))))
     story.run(90, leading(), probe("n2"), every=1.0)
-    assert story.health.findings.firing["quorum_at_risk", ""].missing == "n2 and n3 left the cluster."
+    assert (
+        story.health.findings.firing["quorum_at_risk", ""].specific_summary == "n2 and n3 left the cluster."
+    )
 
 
 def labels_with(sidecars, seconds, *numbers):

@@ -73,7 +73,7 @@ def implied_loss(state: ClusterState, sidecar: SidecarStatus, since: float) -> P
         since=since,
         cause=NETWORK_OR_POWER,
         members=lost,
-        missing=who_is_lost(state, sidecar),
+        specific_summary=who_is_lost(state, sidecar),
         detail=here or enough_of(len(lost), needed=majority(voters) - (voters - len(lost))),
         own=True,
     )

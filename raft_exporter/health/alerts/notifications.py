@@ -217,7 +217,7 @@ def worded(
     words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
     what = what_is_wrong(present, words)
     effect = effect_by_record(_usual_effect(present, is_suspicion=is_suspicion), writes)
-    step = present.mixed_step or check.step_for(present.cause, words, abandoned=problem.abandoned)
+    step = present.specific_step or check.step_for(present.cause, words, abandoned=problem.abandoned)
     explanation = ""
     if ticket := explaining_ticket(present, others):
         if check.name in AFTER_TICKET:
@@ -339,8 +339,8 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> WhatIsWrong:
     """
     check, cause = problem.check, problem.cause.summary if problem.cause else ""
     is_of_cluster, summary = check.subject is Subject.CLUSTER, about.text(check.summary)
-    if problem.missing:
-        return WhatIsWrong(problem.missing, summary if is_of_cluster else "")
+    if problem.specific_summary:
+        return WhatIsWrong(problem.specific_summary, summary if is_of_cluster else "")
     if problem.members and is_of_cluster and not (problem.cause or problem.own):
         cause = "{member} {is} unavailable."
     names_only_members = is_of_cluster and "{member}" in cause

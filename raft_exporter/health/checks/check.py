@@ -220,8 +220,8 @@ class Cause(Struct, frozen=True):
 class Finding(NamedTuple):
     """One result of a check's condition: at this moment, the problem exists for a member or the cluster.
 
-    A finding has no summary of its own. The summary comes from its cause or its check, because a report tells
-    the other sidecars only the names of the cause and the check.
+    A report tells the other sidecars only the names of the check and the cause. So the summary comes from
+    those two, unless the finding has a ``specific_summary``.
     """
 
     peer: str = ""
@@ -259,16 +259,10 @@ class Finding(NamedTuple):
     """Further sentences for the text of a notification. The notification's title omits them."""
     members: Sequence[str] = ()
     """For a check of the whole cluster: the members that cause the problem, such as the missing voters."""
-    missing: str = ""
-    """Sentences that say why the ``members`` are missing, or which links fail.
-
-    They replace the summary of the cause.
-    """
-    mixed_step: str = ""
-    """The advice on what to do first if the ``members`` have different causes, or if links fail.
-
-    This advice replaces the advice of the cause or the check.
-    """
+    specific_summary: str = ""
+    """Sentences that replace the summary of the cause: why each member is missing, or which links fail."""
+    specific_step: str = ""
+    """The advice that replaces that of the cause or the check, as for members with different causes."""
 
 
 class Need(Struct, frozen=True):

@@ -118,8 +118,8 @@ class FailedLinks:
         step = self.inputs.about(*found[causes.HOST_SILENT]).step(_UNREACHABLE_STEP)
         return finding._replace(
             cause=connections.VOTERS_UNREACHABLE,
-            missing=quorum.missing_sentences(self.inputs, found),
-            mixed_step=step,
+            specific_summary=quorum.missing_sentences(self.inputs, found),
+            specific_step=step,
         )
 
     def _charged_to_source(self, findings: Sequence[Finding]) -> Sequence[Finding]:
@@ -164,7 +164,9 @@ class FailedLinks:
         what, step = self.ticket_texts()
         cause = finding.cause if finding.cause in OF_TICKETS else connections.ONE_WAY
         wait = max(finding.extra_wait, REJOIN_TIME if self._is_page_ahead(finding.peer) else 0.0)
-        return finding._replace(cause=cause, missing=what, mixed_step=step, detail="", extra_wait=wait)
+        return finding._replace(
+            cause=cause, specific_summary=what, specific_step=step, detail="", extra_wait=wait
+        )
 
     def _is_page_ahead(self, peer: str) -> bool:
         """Return whether ``quorum_at_risk`` gives a voter ``REJOIN_TIME`` to follow again, and then pages.
@@ -195,7 +197,9 @@ class FailedLinks:
             "Do not restart {others} until that is fixed."
         )
         steps = (self._step, spare_others, requests and "Meanwhile, send clients to the other servers.")
-        return finding._replace(missing=self._what, mixed_step=" ".join(filter(None, steps)), detail=requests)
+        return finding._replace(
+            specific_summary=self._what, specific_step=" ".join(filter(None, steps)), detail=requests
+        )
 
     def _about_voters(self, check: HealthCheck, finding: Finding) -> Finding:
         """Return a finding about the quorum, with the diagnosis if that explains any of its voters."""
@@ -230,8 +234,8 @@ class FailedLinks:
                 self._step,
             ]
         return finding._replace(
-            missing=f"{quorum.missing_sentences(inputs, others)} {self._what}".strip(),
-            mixed_step=" ".join([*steps, last]).strip(),
+            specific_summary=f"{quorum.missing_sentences(inputs, others)} {self._what}".strip(),
+            specific_step=" ".join([*steps, last]).strip(),
         )
 
     @property

@@ -39,7 +39,9 @@ class LostPackets:
     def explained(self, check: HealthCheck, finding: Finding) -> Finding:
         """Return the finding with these texts. One about a member keeps its cause, which shows its end."""
         cause = connections.LARGE_PACKETS if check in _PAGES else finding.cause
-        return finding._replace(cause=cause, missing=self.what, mixed_step=self.step, detail=self.detail)
+        return finding._replace(
+            cause=cause, specific_summary=self.what, specific_step=self.step, detail=self.detail
+        )
 
 
 def can_explain(inputs: CheckInput, check: HealthCheck, finding: Finding) -> bool:

@@ -159,12 +159,12 @@ def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
         failed = sum(voter.absence is not Absence.CATCHING_UP for voter in lost.values())
         found = causes.why_lost(inputs, lost)
         yield Finding(
-            missing=missing_sentences(inputs, found),
+            specific_summary=missing_sentences(inputs, found),
             extra_wait=_time_to_catch_up(inputs) if quorum.voters - failed >= quorum.quorum else 0.0,
             cause=_WITHOUT_QUORUM.get(_common(found)),
             detail=causes.details(inputs, lost),
             members=tuple(lost),
-            mixed_step=_step_for_each(inputs, found),
+            specific_step=_step_for_each(inputs, found),
         )
 
 
@@ -355,7 +355,7 @@ def _departed(inputs: CheckInput, vacant: Sequence[Seat]) -> Finding:
     behind = _common({causes.why_behind(inputs, peer) for peer in peers}) if are_members else None
     what = "{member} {is} not voting." if are_members else "{member} left the cluster."
     return Finding(
-        missing=inputs.about(*peers).text(behind.summary if behind else what),
+        specific_summary=inputs.about(*peers).text(behind.summary if behind else what),
         extra_wait=CATCH_UP_TIME if behind else _PROMOTION,
         cause=_AT_RISK.get(behind, DEPARTED),
         members=peers,
@@ -383,7 +383,7 @@ def _missing_voters(inputs: CheckInput, missing: Mapping[str, Absence], beyond_t
     waits = sorted((_time_to_return(inputs, *each) for each in missing.items()), reverse=True)
     repeats = Absence.REPEATED in missing.values()
     return Finding(
-        missing=missing_sentences(inputs, by_cause),
+        specific_summary=missing_sentences(inputs, by_cause),
         since=inputs.now - thresholds.join_grace if repeats else None,
         abandoned=any(inputs.state.members[peer].abandoned for peer in missing),
         extra_wait=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],

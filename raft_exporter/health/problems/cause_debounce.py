@@ -53,7 +53,8 @@ def _are_in_time(peers: Iterable[str], inputs: CheckInput) -> bool:
 
 def _cause(problem: Problem) -> tuple[object, ...]:
     # The sentences about failed links can stay the same while the problem names other members.
-    return problem.key, problem.cause, problem.missing, problem.missing and frozenset(problem.members)
+    summary = problem.specific_summary
+    return problem.key, problem.cause, summary, summary and frozenset(problem.members)
 
 
 def _is_urgent(new: Problem, old: Problem, inputs: CheckInput) -> bool:

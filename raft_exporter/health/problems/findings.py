@@ -120,9 +120,14 @@ class Findings:
             return problem
         if problem.cause in OF_TICKETS and any(problem.peer in link for link in self.links.diagnosis.failed):
             what, step = self._link_texts
-            return replace(problem, missing=what, mixed_step=step)
+            return replace(problem, specific_summary=what, specific_step=step)
         if found := self._reported.get((problem.key, problem.cause.name)):
-            return replace(problem, missing=found.missing, mixed_step=found.mixed_step, detail=found.detail)
+            return replace(
+                problem,
+                specific_summary=found.specific_summary,
+                specific_step=found.specific_step,
+                detail=found.detail,
+            )
         return problem
 
     def _run_checks(self, inputs: CheckInput) -> Iterator[tuple[Key, Finding]]:
@@ -247,7 +252,7 @@ def _reported_faults(links: FailedLinks) -> Iterator[tuple[tuple[Key, str], Find
         cause = next((each for each in check.causes if each.name == cause_name), None) if check else None
         if check and cause:
             found = links.with_texts(check, Finding(peer=peer, cause=cause, members=tuple(inputs.absent)))
-            if found.missing:
+            if found.specific_summary:
                 yield ((name, peer), cause_name), found
 
 
@@ -261,8 +266,8 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
         raise_after=raise_after,
         cause=finding.cause,
         members=finding.members if check.subject is Subject.CLUSTER else (peer,),
-        missing=finding.missing,
-        mixed_step=finding.mixed_step,
+        specific_summary=finding.specific_summary,
+        specific_step=finding.specific_step,
         detail=finding.detail,
         abandoned=finding.abandoned,
         own=True,

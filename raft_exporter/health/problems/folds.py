@@ -86,5 +86,5 @@ def _is_named(part: Problem, whole: Problem) -> bool:
     """Return whether the title of ``whole`` already names the member and the cause of ``part``."""
     is_missing = part.check is PEER_OFFLINE and part.peer in whole.present.members
     # A diagnosis of the network names all of its hosts, and each problem that it explains has the same one.
-    is_diagnosed = bool(part.present.missing) and whole.present.cause in _OF_NETWORK
+    is_diagnosed = bool(part.present.specific_summary) and whole.present.cause in _OF_NETWORK
     return is_missing or is_diagnosed or part.title in whole.title

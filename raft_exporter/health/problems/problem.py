@@ -53,8 +53,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     # The fields in this group hold what the check has found. ``Finding`` describes them.
     cause: Cause | None = None
     members: Sequence[str] = ()
-    missing: str = ""
-    mixed_step: str = ""
+    specific_summary: str = ""
+    specific_step: str = ""
     detail: str = ""
     abandoned: bool = False
     latest: Problem | None = None
@@ -131,8 +131,8 @@ class Problem(Struct, frozen=True, kw_only=True):
             self,
             cause=other.cause,
             members=other.members,
-            missing=other.missing,
-            mixed_step=other.mixed_step,
+            specific_summary=other.specific_summary,
+            specific_step=other.specific_step,
             detail=other.detail,
             latest=latest,
         )
