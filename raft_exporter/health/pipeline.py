@@ -212,7 +212,16 @@ class HealthChecks:
         voters = self.voters(state, now)
         vote = Vote(state, self._report(state, voters, now), now)
         probes = probed_writes(state, self.sidecar.write_probe, now)
-        return judge(state, vote, voters, self.findings, self.ledger, probes=probes, record=self.writes)
+        return judge(
+            state,
+            vote,
+            voters,
+            self.findings,
+            self.ledger,
+            probes=probes,
+            record=self.writes,
+            trends=self._trends,
+        )
 
     def recent_verdict(self, state: ClusterState, now: float) -> Verdict:
         """Return what the sidecars agree on about the cluster, reusing the last update's result if possible.
@@ -227,7 +236,7 @@ class HealthChecks:
 
     def notices(self, state: ClusterState, verdict: Verdict, now: float) -> Notices:
         """Return the problems that the sidecars agree on, with their texts and whether they are muted."""
-        return notices_of(state, self.sidecar, verdict, self.absences, now, followers=self._trends.followers)
+        return notices_of(state, self.sidecar, verdict, self.absences, now)
 
     def status(self, state: ClusterState, verdict: Verdict, notices: Notices, now: float) -> HealthStatus:
         """Return the cluster's status in one word, the effect of its problems, and why it may be unknown."""

@@ -26,11 +26,10 @@ from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.connections import BLOCKED
 from raft_exporter.health.checks.leader import NO_LEADER
-from raft_exporter.health.checks.members import FOLLOWER_LAGGING, PEER_OFFLINE, VOTERS_MISSING, lag_in_words
+from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
 from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
-from raft_exporter.health.history.slow_followers import SlowFollowers
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -88,13 +87,7 @@ class WhatIsWrong(NamedTuple):
 
 
 def notices_of(
-    state: ClusterState,
-    sidecar: SidecarStatus,
-    verdict: Verdict,
-    absences: Absences,
-    now: float,
-    *,
-    followers: SlowFollowers,
+    state: ClusterState, sidecar: SidecarStatus, verdict: Verdict, absences: Absences, now: float
 ) -> Notices:
     """Return the problems of the sidecars' verdict, prepared for notifications at the time ``now``.
 
@@ -116,9 +109,8 @@ def notices_of(
             # A problem that affects writes is shown even if its check is disabled.
             if problem.check.affects_writes or not is_off:
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
-                detailed = _with_lag(_with_count(problem, verdict), followers)
                 with_texts = worded(
-                    detailed,
+                    _with_count(problem, verdict),
                     state,
                     sidecar,
                     all_problems,
@@ -175,18 +167,6 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
     lost = 0 if problem.cause is BLOCKED else len(problem.members)
     enough = enough_of(lost, needed=quorum.quorum - quorum.voters_online)
     return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
-
-
-def _with_lag(problem: Problem, followers: SlowFollowers) -> Problem:
-    """Return a ``follower_lagging`` whose details have the lag. Other problems are returned unchanged.
-
-    Only the leader's sidecar finds that problem, and its report has no details. So each other sidecar adds
-    the lag that it has measured itself.
-    """
-    if problem.check is not FOLLOWER_LAGGING or problem.detail:
-        return problem
-    lag = followers.recent_lag(problem.peer)
-    return problem if lag is None else replace(problem, detail=lag_in_words(lag))
 
 
 def worded(

@@ -310,6 +310,12 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
 
     That is true of a problem that is about the leader, or that only the leader's sidecar detects.
     """
+    complete_relayed: Callable[[Finding, str | None, Trends], Finding] | None = None
+    """Adds members or details to a finding that this sidecar knows only from the reports of others.
+
+    A report has only the member and the cause. The further arguments are the id of the agreed leader, and
+    this sidecar's histories.
+    """
     ends_with_sidecar: bool = False
     """Whether the problem ends as soon as the sidecar that has found it stops reporting it.
 

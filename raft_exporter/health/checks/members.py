@@ -39,7 +39,7 @@ from raft_exporter.health.checks.needs import (
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, CAUGHT_UP, has_answered
 from raft_exporter.health.history.slow_followers import FAR_BEHIND
-from raft_exporter.health.history.trends import CHURN
+from raft_exporter.health.history.trends import CHURN, Trends
 from raft_exporter.health.inputs.durations import in_words
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
@@ -395,7 +395,7 @@ def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
             detail = f"It has been trying for {tried:.0f} s."
             yield Finding(peer=peer, cause=causes.why_behind(inputs, peer), detail=detail)
         elif behind > FAR_BEHIND:
-            yield Finding(peer=peer, detail=lag_in_words(behind))
+            yield Finding(peer=peer, detail=_lag_in_words(behind))
         elif member.is_voter:
             yield from _too_slow(inputs, peer, is_gaining=peer not in lagging)
 
@@ -411,12 +411,18 @@ def _too_slow(inputs: CheckInput, peer: str, *, is_gaining: bool) -> Iterator[Fi
     since = None if is_gaining and peer in inputs.trends.log.returning else followers.slow_since(peer)
     lag = followers.recent_lag(peer)
     if lag is not None and (since is not None or peer in inputs.faults.lagging):
-        yield Finding(peer=peer, since=since, raise_after=0.0, detail=lag_in_words(lag))
+        yield Finding(peer=peer, since=since, raise_after=0.0, detail=_lag_in_words(lag))
 
 
-def lag_in_words(seconds: float) -> str:
+def _lag_in_words(seconds: float) -> str:
     """Return the sentence about a follower's lag."""
     return f"Its log is {seconds:.0f} s behind."
+
+
+def _with_lag(relayed: Finding, _: str | None, trends: Trends) -> Finding:
+    """Return a finding of the leader's sidecar with the lag that this sidecar has measured, if any."""
+    lag = trends.followers.recent_lag(relayed.peer)
+    return relayed if lag is None else relayed._replace(detail=_lag_in_words(lag))
 
 
 def _can_tell_lag(inputs: CheckInput, finding: Finding) -> bool:
@@ -440,7 +446,12 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     subject=Subject.MEMBER,
     causes=(*causes.CATCHING_UP, causes.MOVED),
     detection=CheckDetection(
-        one_sidecar=True, needs=(LOGS,), can_tell=_can_tell_lag, of_leader=True, warm_up=65.0
+        one_sidecar=True,
+        needs=(LOGS,),
+        can_tell=_can_tell_lag,
+        of_leader=True,
+        complete_relayed=_with_lag,
+        warm_up=65.0,
     ),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )

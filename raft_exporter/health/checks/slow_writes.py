@@ -23,6 +23,7 @@ from raft_exporter.health.checks.check import (
 )
 from raft_exporter.health.checks.needs import COMMIT_TIMES, LEADERS_REPORT, has_timers
 from raft_exporter.health.history.slow_writes import SLOW_FOR
+from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.durations import briefly
 from raft_exporter.health.write_sentences import WriteEffect, joined
 
@@ -208,6 +209,11 @@ def _deciding(inputs: CheckInput, times: Mapping[str, float | None]) -> tuple[fl
     return (waited_for[0][0], [peer for _, peer in waited_for]) if waited_for else (None, [])
 
 
+def _with_leader(relayed: Finding, leader: str | None, _: Trends) -> Finding:
+    """Return a relayed finding with the leader, whom its cause names. Without a leader, it has no cause."""
+    return relayed._replace(members=(leader,)) if relayed.cause and leader else Finding()
+
+
 def _can_tell(inputs: CheckInput, finding: Finding) -> bool:
     """Return whether the sidecar has a measurement that would show that writes are quick again."""
     if (
@@ -232,6 +238,11 @@ COMMIT_SLOW: Final = HealthCheck(
     condition=_commit_slow,
     causes=(*_BY_PLACE.values(), NETWORK, BUSY_LEADER, UNSTEADY),
     detection=CheckDetection(
-        one_sidecar=True, needs=(COMMIT_TIMES,), can_tell=_can_tell, of_leader=True, warm_up=SLOW_FOR + 5
+        one_sidecar=True,
+        needs=(COMMIT_TIMES,),
+        can_tell=_can_tell,
+        of_leader=True,
+        complete_relayed=_with_leader,
+        warm_up=SLOW_FOR + 5,
     ),
 )

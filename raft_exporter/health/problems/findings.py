@@ -10,15 +10,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
-from msgspec.structs import replace
-
 from raft_exporter.cluster.links import recent_links
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
-from raft_exporter.health.checks.connections import BLOCKED, CANT_CONNECT
-from raft_exporter.health.checks.failed_links import OF_TICKETS, FailedLinks
+from raft_exporter.health.checks.connections import CANT_CONNECT
+from raft_exporter.health.checks.failed_links import FailedLinks
 from raft_exporter.health.checks.large_packets import LostPackets, lost_packets
 from raft_exporter.health.checks.members import PEER_UNREACHABLE
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
@@ -26,6 +24,7 @@ from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.problems.relayed import RelayedProblems
 from raft_exporter.health.voters.link_diagnosis import LinkWatch
 from raft_exporter.health.voters.standing import Absence
 
@@ -66,6 +65,7 @@ class Findings:
         self.absent: dict[str, Absence] = {}
         """The voters that are missing."""
         self.links = LinkWatch()
+        self.relayed = RelayedProblems()
         self.has_started = False
         """Whether the cluster has had time to start. Until then, problems stay pending."""
         self._true: dict[Key, tuple[Finding, float, float]] = {}
@@ -79,11 +79,7 @@ class Findings:
         self._found: set[Key] = set()
         """The problems that have fired at this sidecar, until there is evidence that they have ended."""
         self._debounce = CauseDebounce()
-        self._link_texts = "", ""
-        """The title and the step of a ticket about the links that fail."""
         self._lost_packets: LostPackets | None = None
-        self._reported: dict[tuple[Key, str], Finding] = {}
-        """This sidecar's texts for the network faults in the others' reports, by problem and cause."""
 
     def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.
@@ -110,26 +106,6 @@ class Findings:
         self.cant_tell.update(inputs, waiting, silent, has_started=self.has_started)
         self.absent = inputs.absent
 
-    def with_diagnosis(self, problem: Problem) -> Problem:
-        """Return a reported problem with this sidecar's diagnosis, if a network fault explains it.
-
-        A report has only the name of a cause, and Prometheus may first scrape a sidecar that has not found
-        the problem itself. All sidecars have the same diagnosis, so each of them can name the hosts.
-        """
-        if problem.own or problem.cause is None:
-            return problem
-        if problem.cause in OF_TICKETS and any(problem.peer in link for link in self.links.diagnosis.failed):
-            what, step = self._link_texts
-            return replace(problem, specific_summary=what, specific_step=step)
-        if found := self._reported.get((problem.key, problem.cause.name)):
-            return replace(
-                problem,
-                specific_summary=found.specific_summary,
-                specific_step=found.specific_step,
-                detail=found.detail,
-            )
-        return problem
-
     def _run_checks(self, inputs: CheckInput) -> Iterator[tuple[Key, Finding]]:
         """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
 
@@ -143,14 +119,7 @@ class Findings:
         self._lost_packets = lost_packets(inputs, self._lost_packets)
         paged = page.present.members if page else ()
         links = FailedLinks(inputs, self.links.diagnosis, is_known, paged, self._lost_packets)
-        # After a repair, the diagnosis ends some seconds before the reports do. The last texts then stay.
-        self._reported = {
-            key: self._reported.get(key, found)
-            if found.cause is BLOCKED and not links.diagnosis.failed
-            else found
-            for key, found in _reported_faults(links)
-        }
-        self._link_texts = links.ticket_texts() if links.diagnosis.failed else ("", "")
+        self.relayed.update(links)
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
             if judges_cluster or is_about_node or check is TWO_CLUSTERS:
@@ -241,19 +210,6 @@ class Findings:
             elif check.show_pending:
                 self.pending[key] = _problem(key, finding, Phase.PENDING, since, wait + finding.extra_wait)
         self.firing = self._debounce.settled(self.firing, fired, inputs)
-
-
-def _reported_faults(links: FailedLinks) -> Iterator[tuple[tuple[Key, str], Finding]]:
-    """Yield each problem and cause in the others' reports that a network fault explains, with its texts."""
-    inputs = links.inputs
-    reports = inputs.voter_input.reports_within(inputs.state.thresholds.gone_after).values()
-    for name, peer, cause_name in {row for received in reports for row in received.report.causes}:
-        check = BY_NAME.get(name)
-        cause = next((each for each in check.causes if each.name == cause_name), None) if check else None
-        if check and cause:
-            found = links.with_texts(check, Finding(peer=peer, cause=cause, members=tuple(inputs.absent)))
-            if found.specific_summary:
-                yield ((name, peer), cause_name), found
 
 
 def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after: float) -> Problem:

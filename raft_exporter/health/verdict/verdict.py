@@ -21,6 +21,7 @@ from raft_exporter.health.checks.leader import NO_LEADER, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.probed_writes import ProbedWrites
+from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.problems.findings import Findings
@@ -123,13 +124,14 @@ def judge(
     *,
     probes: ProbedWrites,
     record: WriteRecord,
+    trends: Trends,
 ) -> Verdict:
     """Return what the sidecars agree on at the time of the vote.
 
     This changes no state, so any request can call it.
 
-    ``own_voters`` and ``findings`` are what this sidecar sees by itself. ``probes`` is what the write
-    probes show at the time of the vote. The steps are:
+    ``own_voters``, ``findings`` and ``trends`` are what this sidecar sees by itself. ``probes`` is what the
+    write probes show at the time of the vote. The steps are:
 
     1. Take the problems on which the sidecars agree, and their agreed rating of each voter.
     2. Drop each claim that lacks proof. Without proof of a lost quorum, the sidecar is ``alone``.
@@ -138,7 +140,9 @@ def judge(
     """
     voters, now, voter_input = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
     counted = vote.problems(findings.pending | findings.firing, voters)
-    agreed = [findings.with_diagnosis(ledger.completed(problem)) for problem in counted]
+    agreed = [
+        ledger.completed(findings.relayed.completed(problem, vote.leader, trends)) for problem in counted
+    ]
     quorum, alone = quorum_of(voter_input, voters), _is_alone(vote, agreed)
     if quorum is not None and quorum.lost and not vote.proves_no_quorum():
         voters, alone = _without_unproven_losses(vote, voters), True

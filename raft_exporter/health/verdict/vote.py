@@ -22,7 +22,6 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
-from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links
@@ -420,9 +419,6 @@ class Vote:
             cause = DEPARTED
         elif cause and cause.name == UNNAMED_LINK.name and len(members) <= 1:
             cause = UNNAMED_LINK
-        elif cause and check is COMMIT_SLOW:
-            # These causes name the leader.
-            members, cause = ([self.leader], cause) if self.leader else ([], None)
         abandoned = (self._state.members[member].abandoned for member in members)
         return Problem(
             check=check,
