@@ -121,8 +121,7 @@ def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
     # The commit times are up to a minute old, so check that this node still leads.
     elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
         finding = _explained(inputs, trends.commit_time, trends.slow_commits)
-        # The slow commits of an outage that has paged open no ticket, neither beside the page nor after it.
-        is_covered = inputs.now - trends.outage_paged_at < _COMMITS_SLOW_FOR
+        is_covered = probed.is_covered(inputs.now - _COMMITS_SLOW_FOR)
         yield finding._replace(extra_wait=inf if is_covered else 0.0)
 
 

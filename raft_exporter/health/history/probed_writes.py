@@ -77,6 +77,11 @@ class ProbedWrites(Struct, frozen=True):
         """Whether the probes have results, but show an interruption, or no write within a second."""
         return self.interrupted_since is not None or (self.worked is not None and self.quick_at == NEVER)
 
+    @property
+    def struggle(self) -> bool:
+        """Whether writes are slow for the whole cluster, or no probe shows a quick write."""
+        return self.are_slow or self.lack_quick_write
+
 
 class VoterProbe(NamedTuple):
     """The state of the write probe through one voter, with times of this sidecar's clock in place of ages.

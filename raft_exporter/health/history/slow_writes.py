@@ -43,7 +43,7 @@ class SlowWrites:
         """When the slow writes began. None while they are no problem."""
         self._window: deque[_Stretch] = deque()
         self._quick: deque[float] = deque(maxlen=round(_USUAL / SAMPLE_INTERVAL))
-        self._counted_until = self._raised_at = NEVER
+        self._counted_until = self._raised_at = self._paged_at = NEVER
 
     @property
     def latency(self) -> float | None:
@@ -66,16 +66,21 @@ class SlowWrites:
         quick = sorted(self._quick)
         return quick[len(quick) // 2] if len(quick) * SAMPLE_INTERVAL >= _USUAL_KNOWN else None
 
+    def is_covered(self, at: float) -> bool:
+        """Return whether an outage has paged since the time ``at``, so that this time counts for no ticket.
+
+        Otherwise, a ticket would follow the repair. For example, writes are slow for 80 s, and then stop for
+        a minute. Only the page is sent. The rule applies to the write probes and to the commit times.
+        """
+        return at <= self._paged_at
+
     def update(self, writes: Writes, *, paged_at: float) -> None:
         """Count the latest entry of the record of writes. ``paged_at`` is when an outage last paged.
-
-        The time up to such a page does not count, or a ticket would follow the repair. For example, writes
-        are slow for 80 s, and then stop for a minute. Only the page is sent.
 
         A ticket that Alertmanager has already sent stays during the outage, because its end would be false
         good news. The first quick write then ends it. A younger ticket is withdrawn.
         """
-        now, passed = writes.at, writes.at - self._counted_until
+        now, passed, self._paged_at = writes.at, writes.at - self._counted_until, paged_at
         if not writes.probes.is_on or 0 <= paged_at - self._raised_at < GROUP_WAIT:
             self.since = None
         if not writes.probes.is_on or passed < SAMPLE_INTERVAL:
@@ -83,7 +88,7 @@ class SlowWrites:
         self._counted_until = now
         if stretch := _stretch(writes, min(passed, MAX_GAP)):
             self._window.append(stretch)
-        while self._window and self._window[0].at <= max(now - _WINDOW, paged_at):
+        while self._window and (self._window[0].at <= now - _WINDOW or self.is_covered(self._window[0].at)):
             self._window.popleft()
         if stretch is None or not self._window:
             return

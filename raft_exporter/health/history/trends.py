@@ -91,8 +91,7 @@ class Trends:
         self.store_errors = 0
         """How often the database has failed in the last ten minutes."""
         self.state_machine = ApplyProgress()
-        self.outage_paged_at = NEVER
-        """When a page about an outage last fired."""
+        self._outage_paged_at = NEVER
         self.slow_writes = SlowWrites()
         self.bad_time = BadTime()
         self.steps = StepHistory()
@@ -176,13 +175,13 @@ class Trends:
             quick_at=writes.quick_at if unserved_since is None else inf,
         )
         self._update_members(state, leader, writes.probes, now)
-        self.outage_paged_at = max(self.outage_paged_at, outage_paged_at)
-        self.slow_writes.update(writes.latest, paged_at=self.outage_paged_at)
+        self._outage_paged_at = max(self._outage_paged_at, outage_paged_at)
+        self.slow_writes.update(writes.latest, paged_at=self._outage_paged_at)
         self.bad_time.update(
             writes,
             now,
             woke_at=state.woke_at,
-            paged_at=self.outage_paged_at,
+            paged_at=self._outage_paged_at,
             warned_at=NEVER if self.slow_writes.since is None else now,
         )
         if self.steps.is_due(now):
@@ -264,7 +263,7 @@ class Trends:
             trailing_logs=node.opinion.trailing_logs or TRAILING_LOGS,
         )
         self.log.update(logs, now)
-        writes_are_slow = probes.are_slow or probes.lack_quick_write or bool(self.slow_commits)
+        writes_are_slow = probes.struggle or bool(self.slow_commits)
         self.followers.update(state.members, self.log, now, writes_are_slow=writes_are_slow)
         self.entries.update(self.log.last_index, now, writes_struggle=writes_are_slow or probes.fail)
 
