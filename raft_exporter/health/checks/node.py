@@ -330,10 +330,11 @@ _REJECTED_BY_SERVERS: Final[dict[Sign | None, Cause]] = {
 
 
 def servers_reject_certificates(inputs: CheckInput) -> bool:
-    """Return whether the other servers, too, seem to reject a certificate that this sidecar does not trust.
+    """Return whether the servers seem to reject each other's certificates.
 
-    By itself, such a certificate may only show that the sidecar's CA file is old. But if a server with a
-    trusted certificate has no leader, it can't work with the others either.
+    Call this if the sidecar does not trust its server's certificate. That alone may only mean that the
+    sidecar's CA file is old. It means more if another server has no leader, although its certificate is
+    trusted.
     """
     leaderless = (peer for peer, each in inputs.voter_input.credible.items() if each.assessment.leaderless)
     has_witness = any(causes.observed(inputs, peer) is None for peer in leaderless)

@@ -160,31 +160,53 @@ def _slow_place(inputs: CheckInput, latency: float) -> Finding:
     times, leader = _reported_times(inputs), inputs.voter_input.any_leader or ""
     if leader not in inputs.state.members:
         return Finding()
-    own = times.pop(leader, StepTimes())
-    round_trip, _ = _deciding(inputs, {peer: each.to_leader for peer, each in times.items()})
-    store, slow_followers = _deciding(inputs, {peer: each.store for peer, each in times.items()})
-    wait = None
-    if store is None and own.append is not None and round_trip is not None:
-        # In some systems, only the leader offers metrics. It measures how long it waits for the followers.
-        wait = max(own.append - _ROUND_TRIPS * round_trip, 0.0)
-    at_leader, at_followers, waits = (
-        (each or 0.0) >= _OF_DISK * latency for each in (own.store, store, wait)
+    of_leader = times.pop(leader, StepTimes())
+    round_trip, _ = _deciding_time(inputs, {peer: each.to_leader for peer, each in times.items()})
+    found = (
+        _slow_disks(inputs, latency, of_leader, times, round_trip)
+        or _slow_network(latency, round_trip)
+        or _busy_leader(of_leader)
     )
-    is_busy = own.store is not None and (own.busy or 0.0) >= _BUSY
-    if cause := _BY_PLACE.get((at_leader, at_followers, waits and (at_leader or not is_busy))):
-        places = {"the leader": own.store, inputs.state.names_of(slow_followers): store}
-        known = ", and ".join(
-            f"{briefly(time)} on {name}" for name, time in places.items() if time is not None
-        )
-        waited = "" if wait is None else f"The leader waits {briefly(wait)} for its followers."
-        detail = joined(known and f"Storing an entry takes {known}.", waited)
-        return Finding(cause=cause, members=(leader,), detail=detail)
-    if round_trip is not None and round_trip >= _OF_NETWORK * latency:
-        return Finding(cause=NETWORK, members=(leader,), detail=f"A round trip takes {briefly(round_trip)}.")
-    if is_busy:
-        detail = f"Raft is busy for {(own.busy or 0.0) * 100:.0f} % of the time."
-        return Finding(cause=BUSY_LEADER, members=(leader,), detail=detail)
-    return Finding()
+    return found._replace(members=(leader,)) if found else Finding()
+
+
+def _slow_disks(
+    inputs: CheckInput,
+    latency: float,
+    of_leader: StepTimes,
+    of_followers: Mapping[str, StepTimes],
+    round_trip: float | None,
+) -> Finding | None:
+    """Return a finding if the time for storing entries explains the ``latency``, and otherwise None."""
+    store, slow_followers = _deciding_time(inputs, {peer: each.store for peer, each in of_followers.items()})
+    wait = None
+    if store is None and of_leader.append is not None and round_trip is not None:
+        # In some systems, only the leader offers metrics. It measures how long it waits for the followers.
+        wait = max(of_leader.append - _ROUND_TRIPS * round_trip, 0.0)
+    at_leader, at_followers, waits = (
+        (each or 0.0) >= _OF_DISK * latency for each in (of_leader.store, store, wait)
+    )
+    cause = _BY_PLACE.get((at_leader, at_followers, waits and (at_leader or not _busy_leader(of_leader))))
+    if cause is None:
+        return None
+    places = {"the leader": of_leader.store, inputs.state.names_of(slow_followers): store}
+    known = ", and ".join(f"{briefly(time)} on {name}" for name, time in places.items() if time is not None)
+    waited = "" if wait is None else f"The leader waits {briefly(wait)} for its followers."
+    return Finding(cause=cause, detail=joined(known and f"Storing an entry takes {known}.", waited))
+
+
+def _slow_network(latency: float, round_trip: float | None) -> Finding | None:
+    """Return a finding if the round trip to the leader explains the ``latency``, and otherwise None."""
+    if round_trip is None or round_trip < _OF_NETWORK * latency:
+        return None
+    return Finding(cause=NETWORK, detail=f"A round trip takes {briefly(round_trip)}.")
+
+
+def _busy_leader(times: StepTimes) -> Finding | None:
+    """Return a finding if the leader's threads are busy. None if not, or if its disk's time is unknown."""
+    if times.store is None or times.busy is None or times.busy < _BUSY:
+        return None
+    return Finding(cause=BUSY_LEADER, detail=f"Raft is busy for {times.busy * 100:.0f} % of the time.")
 
 
 def _reported_times(inputs: CheckInput) -> dict[str, StepTimes]:
@@ -197,11 +219,11 @@ def _reported_times(inputs: CheckInput) -> dict[str, StepTimes]:
     return {peer: found for peer in voters if (found := times.get(peer))}
 
 
-def _deciding(inputs: CheckInput, times: Mapping[str, float | None]) -> tuple[float | None, list[str]]:
-    """Return the followers' time that a commit waits for, and the followers that are at least that slow.
+def _deciding_time(inputs: CheckInput, times: Mapping[str, float | None]) -> tuple[float | None, list[str]]:
+    """Return the time of the slowest follower that a commit needs, and all followers that are that slow.
 
-    A commit needs only a majority. For example, with five voters, it waits for the second fastest follower.
-    The time is None if too few followers have one.
+    ``times`` has the seconds of one step at each follower. A commit needs only a majority. For example, with
+    five voters, it waits for the second fastest follower. The time is None if too few followers have one.
     """
     known = sorted((time, peer) for peer, time in times.items() if time is not None)
     waited_for = known[max(majority(len(inputs.state.members.voters)) - 2, 0) :]
