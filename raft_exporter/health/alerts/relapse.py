@@ -11,6 +11,8 @@ An open page can inhibit the next one. So the wait ends as soon as a different p
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alert_timers import OUTAGE_HELD
 from raft_exporter.health.alerts.notifications import Notices
@@ -39,8 +41,7 @@ def _is_other_page_due(page: Problem, notices: Notices) -> bool:
     A pending warning about the failure tolerance does not count, because any repair has one for a moment.
     """
     outages = (each for each in notices.pending if each.check.affects_writes)
-    problems = (*notices.problems, *notices.suspected, *outages)
-    return any(each.pages and not each.waits_for and each.key != page.key for each in problems)
+    return _has_other_page(page, (*notices.problems, *notices.suspected, *outages), within=0.0)
 
 
 def _is_other_page_near(page: Problem, notices: Notices, writes: WriteRecord) -> bool:
@@ -48,9 +49,14 @@ def _is_other_page_near(page: Problem, notices: Notices, writes: WriteRecord) ->
     problems = (*notices.problems, *notices.pending, *notices.suspected)
     if any(each.key == page.key for each in problems):
         return False  # the problem of this page is back
-    if any(each.pages and each.waits_for <= OUTAGE_HELD for each in problems):
+    if _has_other_page(page, problems, within=OUTAGE_HELD):
         return True
     # The page about failing probes is never pending, so look at the probes themselves.
     since = writes.probes.failing_since
     is_near = since is not None and writes.latest.at - since >= FAILOVER - OUTAGE_HELD
     return is_near and is_inhibited((LEADER_UNRESPONSIVE.name, ""), page.key)
+
+
+def _has_other_page(page: Problem, problems: Iterable[Problem], *, within: float) -> bool:
+    """Return whether another problem pages, and its wait for a restart ends ``within`` these seconds."""
+    return any(each.pages and each.waits_for <= within and each.key != page.key for each in problems)

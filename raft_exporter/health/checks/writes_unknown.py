@@ -93,7 +93,34 @@ SEE_LEADER: Final = (_TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMI
 
 def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if this sidecar has a reason to doubt writes, and no other check explains it."""
-    return islice(chain(_own_probe_fails(inputs), _sees_no_leader(inputs), _sees_no_commit(inputs)), 1)
+    doubts = _with_rejected_token(inputs) if inputs.sidecar.refused_token else _with_usual_access(inputs)
+    return islice(chain(_own_probe_fails(inputs), doubts), 1)
+
+
+def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield the reasons to doubt writes for a sidecar whose token is not rejected.
+
+    Write probes that have lost their results add nothing to another page.
+    """
+    yield from _sees_no_leader(inputs)
+    has_lost_probes = inputs.writes.probes.is_on and inputs.writes.quick_at > NEVER
+    if has_lost_probes and _sees_no_commit(inputs, is_covered=inputs.has_page):
+        yield _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN))
+
+
+def _with_rejected_token(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield the reasons to doubt writes for a sidecar whose token is rejected.
+
+    While commits are seen, the cluster works, and the ticket about the token is enough. After a minute
+    without one, the problem fires at once: a further wait would overrule the other sidecars meanwhile. It
+    fires even beside a page that is not about an outage, because it has a step of its own.
+    """
+    inference, is_overdue = inputs.writes.latest.inference, inputs.writes.unproven.is_overdue
+    if inputs.now - inference.committed_at >= OVERDUE_AFTER:
+        for finding in _sees_no_leader(inputs):
+            yield finding._replace(raise_after=0.0) if is_overdue else finding
+    if inference.is_blind and _sees_no_commit(inputs, is_covered=inputs.outage_is_named):
+        yield _since_last_commit(inputs, _why_blind(inputs))
 
 
 def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
@@ -111,27 +138,22 @@ def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
         )
 
 
-def _sees_no_commit(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if the record of writes has said "unknown" for a minute, without any commit.
+def _sees_no_commit(inputs: CheckInput, *, is_covered: bool) -> bool:
+    """Return whether the record of writes has said "unknown" for a minute, without any commit.
 
-    That pages only if the sidecar has lost a source: its token is rejected, or its write probes have worked
-    before. An idle cluster then looks like one whose leader hangs. The lost probes add nothing to another
-    page, but the token does, because it has a step of its own.
-
-    Once the problem fires, a single commit does not end it.
+    That matters only if the sidecar has lost a source, because an idle cluster then looks like one whose
+    leader hangs. The problem does not begin while another page covers it (``is_covered``). Once it fires, a
+    single commit does not end it.
     """
-    record, is_refused = inputs.writes, bool(inputs.sidecar.refused_token)
-    if is_refused:
-        has_lost_source, is_covered = record.latest.inference.is_blind, inputs.outage_is_named
-    else:
-        has_lost_source, is_covered = record.probes.is_on and record.quick_at > NEVER, inputs.has_page
-    begins = record.unproven.is_overdue and not is_covered
-    goes_on = record.unproven.was_overdue and inputs.doubts_writes
-    if has_lost_source and (begins or goes_on):
-        finding = _why_blind(inputs) if is_refused else Finding(cause=_NO_COMMIT_SEEN)
-        yield finding._replace(
-            since=inputs.now - OVERDUE_AFTER, raise_after=0.0, members=(inputs.state.node.id or "",)
-        )
+    unproven = inputs.writes.unproven
+    return (unproven.is_overdue and not is_covered) or (unproven.was_overdue and inputs.doubts_writes)
+
+
+def _since_last_commit(inputs: CheckInput, finding: Finding) -> Finding:
+    """Return the finding as one about this node that has lasted for a minute, and fires at once."""
+    return finding._replace(
+        since=inputs.now - OVERDUE_AFTER, raise_after=0.0, members=(inputs.state.node.id or "",)
+    )
 
 
 def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
@@ -142,19 +164,10 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
     if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
         return
-    if (
-        inputs.sidecar.refused_token
-        and inputs.now - inputs.writes.latest.inference.committed_at < OVERDUE_AFTER
-    ):
-        return  # the cluster works, so the ticket about the token is enough
     finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
     needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
-    # A minute without a commit has already passed. A second one would overrule the other sidecars meanwhile.
-    if inputs.sidecar.refused_token and inputs.writes.unproven.is_overdue:
-        yield finding._replace(raise_after=0.0)
-    else:
-        yield finding._replace(raise_after=None if state.knows_members else wait)
+    yield finding._replace(raise_after=None if state.knows_members else wait)
 
 
 def _rejected_by_servers(inputs: CheckInput) -> Finding | None:

@@ -63,5 +63,5 @@ class UnprovenWrites:
         self._shown_at = max(self._shown_at, writes.inference.committed_at, woke_at)
         if now - self._shown_at >= OVERDUE_AFTER:
             self._overdue_at = now
-        if self._could_tell and not writes.has_recent_commit:
+        if self._could_tell and not writes.inference.has_recent_commit(now):
             self.lacked_at = now

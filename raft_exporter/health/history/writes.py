@@ -71,6 +71,10 @@ class Inference(Struct, frozen=True, kw_only=True):
     committed_at: float = NEVER
     """The last sign of a commit that this sidecar's node has given."""
 
+    def has_recent_commit(self, now: float) -> bool:
+        """Return whether this sidecar's node has just shown a commit."""
+        return now - self.committed_at < _RECENT_COMMIT
+
 
 class Writes(Struct, frozen=True, kw_only=True):
     """Whether writes work at the time ``at``, with the measurement and the inference that show it."""
@@ -82,7 +86,7 @@ class Writes(Struct, frozen=True, kw_only=True):
     may_stop: bool = False
     """Whether writes work, although a problem is open that usually blocks them.
 
-    For example, a new firewall spares the open connections. The problem still pages, and no restart is safe.
+    For example, a new firewall spares the open connections. The problem still pages.
     """
 
     @classmethod
@@ -100,7 +104,7 @@ class Writes(Struct, frozen=True, kw_only=True):
         if probes.work and probes.proven_at > inference.claimed_at + SLOW_AFTER and not may_fail_again:
             state = WriteState.SLOW if probes.are_slow else WriteState.GOOD
             return cls(at=at, state=state, probes=probes, may_stop=True)
-        is_unproven = not probes.work and at - inference.committed_at >= _RECENT_COMMIT
+        is_unproven = not probes.work and not inference.has_recent_commit(at)
         if inference.work and inference.is_blind and is_unproven:
             # Writes may have stopped just after the last commit, even before that commit was reported.
             doubted_since = min(inference.doubted_since, at - _RECENT_COMMIT - _REPORTED_WITHIN)
@@ -119,11 +123,6 @@ class Writes(Struct, frozen=True, kw_only=True):
     def work(self) -> bool | None:
         """Whether clients can write through most servers, even if slowly. None if that is unknown."""
         return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
-
-    @property
-    def has_recent_commit(self) -> bool:
-        """Whether this sidecar's node has just shown a commit."""
-        return self.at - self.inference.committed_at < _RECENT_COMMIT
 
     @property
     def latency(self) -> float | None:
