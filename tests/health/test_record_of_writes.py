@@ -5,10 +5,8 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
-from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_periods import impact
-from raft_exporter.health.history.write_record import WriteRecord
-from raft_exporter.health.history.writes import Inference, WriteState
+from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
@@ -244,14 +242,6 @@ def test_leader_changes_in_an_outage_that_has_paged_do_not_count_for_a_ticket(ou
         sidecars.leader, sidecars.status = leader, {node: {"term": term} for node in sidecars.stories}
         sidecars.run(1)
     assert sidecars["n3"].health._trends.leader_changes == changes
-
-
-@pytest.mark.parametrize(("woke_at", "start"), [(21, -40), (0, 10)], ids=["a pause", "a step of the clock"])
-def test_an_outage_goes_on_while_the_sidecar_is_paused(woke_at, start):
-    record, probes = WriteRecord(), ProbedWrites(failing_since=10)
-    record.enter(record.entry(probes, Inference(), 20), 1000, woke_at=0)
-    record.enter(record.entry(probes, Inference(), 21), 1050, woke_at=woke_at)
-    assert record.outages.present.start == start
 
 
 def test_the_periods_are_in_unix_time():

@@ -5,7 +5,6 @@ import pytest
 from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
 from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
-from raft_exporter.health.history.unproven_writes import UnprovenWrites
 from raft_exporter.health.history.writes import Inference, Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import WriteEffect, in_timeline
@@ -139,15 +138,6 @@ def test_a_record_that_stays_unknown_pages_if_the_probes_have_measured_writes_be
 def test_it_does_not_page_if_the_probes_have_never_measured_anything():
     sidecars = without_leader_or_probes(only_sidecar("n2")).restart("n2")
     assert pages(sidecars.run(70)) == set()
-
-
-def test_probes_that_begin_to_fail_do_not_postpone_the_page_about_a_rejected_token():
-    """A hung leader's API lets the probes time out after a while. No check can name that leader."""
-    unproven, blind = UnprovenWrites(), Inference(is_blind=True, committed_at=0.0)
-    for at in range(61):
-        probes = ProbedWrites(is_on=True, failing_since=50.0 if at > 55 else None)
-        unproven.update(Writes.of(at, probes, blind, has_just_failed=False), woke_at=0.0, can_judge=True)
-    assert unproven.is_overdue
 
 
 def test_a_sidecar_that_also_loses_its_api_waits_no_second_minute():

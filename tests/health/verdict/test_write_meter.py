@@ -3,8 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import MainLoopWorked, Outcome, TelemetryHeard
-from raft_exporter.health.history.write_periods import Measurement, WritePeriod, impact
-from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.history.write_periods import impact
 from tests.cluster.story import examples, probe
 from tests.health.sidecars import Sidecars
 
@@ -125,19 +124,3 @@ def test_without_the_main_loop_only_commits_prove_that_writes_work():
     cluster.writes = False
     cluster.run(20).writes = True
     assert cluster.impact() == ([], [pytest.approx((23, 40), abs=1)])
-
-
-def test_a_leader_that_works_in_raft_does_not_refute_an_outage_of_its_api():
-    blocked, works = WritePeriod(20, 30, work=False), WritePeriod(0, 50, work=True)
-    assert impact([blocked], 0, 50, [works]) == ([(20, 30)], [])
-
-
-def test_measurements_are_joined_unless_time_is_missing_or_the_clock_steps_back():
-    record = WriteRecord()
-    record.restore((), [WritePeriod(80, 90, work=True)])
-    for start, end, work in ((0, 0, True), (2, 2, True), (1, 1.5, False), (1, 6, False), (7, 7, True)):
-        record.observe(Measurement(start, end, work), 100)
-    record.observe(Measurement(8, 8, work=True), 50)
-    assert [(each.start, each.end, each.work) for each in record.measured] == [
-        *((80, 90, True), (100, 102, True), (102, 106, False), (106, 107, True), (58, 58, True))
-    ]

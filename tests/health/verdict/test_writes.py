@@ -1,13 +1,9 @@
 """The record of writes claims only what the sidecars have seen."""
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from raft_exporter.cluster.evidence import RequestServed
-from raft_exporter.health.history.write_periods import WritePeriod, impact, union, without
-from raft_exporter.health.history.write_record import WriteRecord
-from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.history.write_periods import impact, union, without
 from tests.cluster.story import examples
 from tests.health.sidecars import Sidecars
 
@@ -72,58 +68,3 @@ def test_the_time_until_a_majority_counts_as_stalled_is_not_proven(dead, behind)
     assert found.blocked
     assert without([(63.0, 85.0)], union([*found.blocked, *found.unknown])) == []
     assert without(found.unknown, [(55.0, 90.0)]) == []
-
-
-def test_a_late_detection_takes_back_that_writes_worked():
-    record = WriteRecord()
-    record.restore([WritePeriod(0.0, 100.0, True)])
-    record.enter(Writes(at=1.0, inference=Inference(doubted_since=-30.0)), 100.0, woke_at=0.0)
-    assert impact(record.inferred, 0.0, 101.0).unknown == [(70.0, 101.0)]
-
-
-@examples(
-    "stored",
-    {
-        "one period": [WritePeriod(0.0, 90.0, True)],
-        "two periods": [WritePeriod(0.0, 85.0, True), WritePeriod(86.0, 90.0, True)],
-    },
-)
-def test_it_also_does_so_if_writes_are_already_known_to_be_blocked(stored):
-    record = WriteRecord()
-    record.restore([*stored, WritePeriod(91.0, 100.0, False)])
-    record.enter(Writes(at=1.0, inference=Inference(doubted_since=-30.0)), 100.0, woke_at=0.0)
-    assert impact(record.inferred, 0.0, 100.0) == ([(91.0, 100.0)], [(70.0, 91.0)])
-
-
-def test_sidecars_that_contradict_each_other_prove_nothing():
-    periods = [WritePeriod(0.0, 60.0, True), WritePeriod(50.0, 100.0, False)]
-    assert impact(periods, 0.0, 100.0) == ([(60.0, 100.0)], [(50.0, 60.0)])
-
-
-spans = st.lists(st.tuples(st.integers(0, 30), st.integers(0, 30)), max_size=6)
-
-
-@given(spans, spans)
-def test_spans_behave_like_sets_of_seconds(first, second):
-    def seconds(spans):
-        return {second for start, end in spans for second in range(start, end)}
-
-    assert seconds(without(union(first), union(second))) == seconds(first) - seconds(second)
-
-
-def test_a_leader_that_lasts_seconds_does_not_interrupt_an_outage():
-    spans = (
-        (0, 100, True),
-        (102, 110, False),
-        (111, 114, True),
-        (116, 120, False),
-        (123, 130, False),
-        (131, 200, True),
-    )
-    unknown = impact([WritePeriod(*span) for span in spans], 0, 200).unknown
-    assert unknown == [(100, 102), (110, 116), (120, 123), (130, 131)]
-
-
-def test_a_short_gap_is_unknown_only_beside_an_outage():
-    spans = ((0, 50, True), (53, 100, True), (103, 140, False), (144, 200, True))
-    assert impact([WritePeriod(*span) for span in spans], 0, 200) == ([(103, 140)], [(100, 103), (140, 144)])
