@@ -161,7 +161,7 @@ def test_failing_write_probes_are_no_good_news_before_a_check_has_found_the_caus
     expect(page.locator("main")).not_to_contain_text("No problems")
 
 
-@pytest.mark.parametrize(("seconds", "shown"), [(0.0124, "12 ms"), (1.64, "1.6 s")])
+@pytest.mark.parametrize(("seconds", "shown"), [(0.0124, "12 ms"), (0.344, "340 ms"), (1.64, "1.6 s")])
 def test_the_card_of_the_writes_shows_their_latency(show, seconds, shown):
     health = replace(HEALTHY.health, writes=True, write_latency_seconds=seconds)
     page = show(replace(HEALTHY, health=health))[1].page

@@ -25,10 +25,10 @@ export function duration(seconds) {
   return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
 }
 
-/** Format the time of one request, for example 4 ms or 1.6 s. */
+/** Format the time of one request with two significant digits, as the commands do: 8 ms, 340 ms or 1.6 s. */
 export function latency(seconds) {
-  const milliseconds = Math.max(Math.round(seconds * 1000), 1);
-  return milliseconds < 1000 ? `${milliseconds} ms` : `${seconds.toFixed(1)} s`;
+  const rounded = Number(seconds.toPrecision(2));
+  return rounded >= 1 ? `${rounded} s` : `${Math.max(Math.round(rounded * 1000), 1)} ms`;
 }
 
 /** Format a duration without fractions of a second. */
