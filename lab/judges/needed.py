@@ -95,7 +95,7 @@ def _is_of_failed_sidecar(history, alert):
 def _takes_over(history, first, second):
     """Return whether the second page replaces one that will expire, because all sidecars forgot it.
 
-    That is a known limit: see "Known wrong reports" in docs/troubleshooting.md.
+    That is a known limit: see docs/development/wrong-reports.md.
     """
     forgetful = {each.name for each in history.lost_stores if first.began < each.began < second.began}
     statuses = next((each.statuses for each in reversed(history.polls) if each.began < second.notified), {})
