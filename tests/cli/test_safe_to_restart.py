@@ -64,6 +64,15 @@ def test_an_error_of_the_sidecar_restarts_the_two_seconds_of_confirmation(reques
     assert clock.now == 107.0
 
 
+def test_another_next_member_gets_its_own_two_seconds_of_confirmation(requests_mock, clock):
+    answer(requests_mock, "cluster", cluster(member("n1"), member("n2")))
+    advise(requests_mock, "n1")
+    advise(requests_mock, "n2", "n1 is behind.")
+    clock.at = [(1.5, lambda: (advise(requests_mock, "n1", "n2 is behind."), advise(requests_mock, "n2")))]
+    assert ask("--next").output == "n2\n"
+    assert clock.now >= 103.5
+
+
 def test_a_stalled_leader_is_the_next_and_urgent(requests_mock, clock):
     answer(requests_mock, "cluster", cluster(member("n1"), member("n2")))
     advise(requests_mock, "n1", "The leader n2 is stalled. Restart it first.")

@@ -117,6 +117,16 @@ def test_a_voter_that_had_notified_before_the_outage_gets_no_new_time(fault, sec
     assert sidecars["n1"].health.ledger.open["quorum_at_risk", ""].notifies
 
 
+def test_a_voter_that_has_notified_and_returned_gets_new_time_after_a_later_outage():
+    sidecars = waiting(15.0)
+    sidecars.dead = {"n3"}
+    assert sent(sidecars, 20) >= PAGE
+    sidecars.dead = set()
+    lose_quorum(sidecars.run(25))
+    problems = repair_n2(sidecars.run(15)).run(5)["n1"].health.ledger.open
+    assert problems["peer_offline", "n3"].waits_for > 0
+
+
 def test_a_muted_outage_gives_no_new_time():
     sidecars = waiting(RESTART_TIME)
     set_status(sidecars, sidecars.stories, disabled=frozenset({"quorum_lost"}))

@@ -1,5 +1,7 @@
 """The present and the usual rate of Raft's entries."""
 
+import pytest
+
 from raft_exporter.health.history.entry_rate import EntryRate
 from tests.health.sidecars import Sidecars
 
@@ -28,3 +30,20 @@ def test_a_follower_measures_the_rate_of_the_cluster():
 
 def test_an_unknown_log_has_no_present_rate():
     assert play((100, 2, False), (1, None, False)) == (None, 2)
+
+
+def test_the_rate_is_measured_again_after_an_unknown_log():
+    assert play((100, 2, False), (5, None, False), (11, 7, False)) == (7, 2)
+
+
+@pytest.mark.parametrize("entries", [0, -1], ids=["idle", "a shortened log"])
+def test_a_log_that_does_not_grow_has_the_rate_zero(entries):
+    assert play((100, entries, False)) == (0, 0)
+
+
+def test_the_usual_rate_forgets_what_is_older_than_six_hours():
+    rate, index = EntryRate(), 0
+    for now in range(0, 11 * 3600, 10):
+        index += 20 if now < 7 * 3600 else 50
+        rate.update(index, now, writes_struggle=False)
+    assert rate.usual == 5

@@ -14,7 +14,10 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.states import State
 from raft_exporter.health.alert_timers import MUTED_HELD
+from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
 from tests.health.alerts.raised import firing
@@ -352,3 +355,14 @@ def test_unverified_problems_of_unknown_checks_or_members_are_ignored():
     sidecars = Sidecars()
     sidecars.rewrite = lambda report: replace(report, assessment=replace(report.assessment, unverified=rows))
     assert sidecars.run(2).answers() == {("n1", True)}
+
+
+@pytest.mark.parametrize(("cut_off_by", "resolved"), [("", (("disk_full", "n2"),)), ("node_isolated", ())])
+def test_a_problem_that_ended_while_the_sidecar_was_cut_off_is_never_reported_as_resolved(
+    cut_off_by, resolved
+):
+    ledger = Ledger()
+    ledger.enter([Problem(check=DISK_FULL, peer="n2")], [], "", 1.0)
+    ledger.enter([], [], cut_off_by, 2.0)
+    ledger.enter([], [], "", 3.0)
+    assert ledger.reported_resolved() == resolved
