@@ -237,6 +237,7 @@ class Sidecar:
             advice=self._advice(),
             hints=self._node.hints,
             node_error=self._node.error,
+            node_failure=self._node.failure,
             sources=tuple(source for source, wanted in configured.items() if wanted),
             probes=config.probe.enabled,
             backing_off=self._node.backing_off,

@@ -34,6 +34,7 @@ from raft_exporter.health.checks.needs import (
     add_statsd,
     unheard_main_loops,
 )
+from raft_exporter.health.checks.node import KNOWS_REMOVAL
 from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
@@ -83,6 +84,8 @@ class DiagnosticsInput(Struct, frozen=True):
     store_errors: int
     """The recent errors of the database, as the health checks count them."""
     lag: float
+    node_failure: str = ""
+    """The kind of ``node_error``, such as ``sealed``."""
     backing_off: str = ""
     """Why the sidecar sends fewer requests to the node than usual."""
     readings: Mapping[str, str] = {}
@@ -240,6 +243,8 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
         yield Check("node", False, f"unknown server id{kind}", hint)
     elif state.is_member is False:
         step = "start it if it is stopped, and let it join again" if api_fails else "let it join again"
+        if around.node_failure == KNOWS_REMOVAL.name:
+            step = "it has marked itself as removed, and can't join with this data: run raft-exporter health"
         hint = f"{step}; if it was removed on purpose, uninstall it and this sidecar"
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", hint)
     else:

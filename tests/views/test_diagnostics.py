@@ -436,6 +436,11 @@ def test_a_removed_server_whose_api_is_down_is_first_started(is_down):
     assert (node.ok, node.hint.startswith("start it if it is stopped")) == (False, is_down)
 
 
+def test_a_server_that_has_marked_itself_as_removed_is_not_told_to_start():
+    found = checks(table("n2", "n3"), sources=("node",), node_error="removed", node_failure="removed")
+    assert found["node"].hint.startswith("it has marked itself as removed")
+
+
 @pytest.mark.parametrize(
     ("links", "hint"),
     [
