@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.history import slow_writes
 from raft_exporter.health.history.probed_writes import VoterProbe, counted
+from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.inputs.durations import briefly
 from tests.health.probing import alerts, with_writes_of
@@ -180,6 +181,15 @@ def test_the_page_about_writes_that_succeed_too_late_has_the_latency_and_the_pla
     assert not sidecars.released()
     (page,) = sidecars.all_probes(None).run(30)["n2"].verdict().notifications
     assert page.title.startswith("Writes are blocked.")
+
+
+def test_the_page_about_recurring_interruptions_has_that_latency_too(monkeypatch):
+    sidecars = ProbingSidecars()
+    sidecars.write_takes = 7.0
+    sidecars.run(30)
+    monkeypatch.setattr(Trends, "recurring_since", 10.0)
+    page = sidecars.run(3)["n2"].health.findings.firing["no_leader", ""]
+    assert (page.cause.name, page.detail) == ("recurring", "A write takes 7 s.")
 
 
 @pytest.mark.usefixtures("sooner")

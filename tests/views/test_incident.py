@@ -48,7 +48,7 @@ def test_writes_were_blocked_if_most_sidecars_detected_it():
         }
     )
     assert "For 5.00s of that time, it is proven." in text
-    assert "| problem for 3m20s: The cluster had no leader. (no_leader) |" in text
+    assert "| problem for 3m20s: The cluster had no steady leader. (no_leader) |" in text
 
 
 @pytest.mark.parametrize(("name", "blocks"), [("quorum_lost", True), ("leader_unresponsive", False)])

@@ -112,7 +112,8 @@ def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
     elif recurring_since is not None and not is_overdue:
         blocked = inputs.trends.bad_time.blocked
         detail = "" if blocked.since is None else f"Writes were blocked for {blocked.in_words}."
-        yield Finding(since=recurring_since, raise_after=0.0, cause=RECURRING, detail=detail)
+        finding = Finding(since=recurring_since, raise_after=0.0, cause=RECURRING, detail=detail)
+        yield _with_latency(inputs, finding)
     elif since is not None or (probes.fail and probes.is_leaderless):
         yield _why_no_leader(inputs)._replace(since=since)
 
@@ -164,7 +165,7 @@ NO_LEADER: Final = HealthCheck(
     restart=Restart.NO_OTHER,
     raise_after=lambda thresholds: thresholds.no_leader_after,
     summary="The cluster has no leader.",
-    solved="The cluster had no leader.",
+    solved="The cluster had no steady leader.",
     step=f"{_SEE_LOGS} If elections fail, check the network between them.",
     condition=_no_leader,
     effect=WriteEffect.NONE_POSSIBLE,
