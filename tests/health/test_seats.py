@@ -81,7 +81,7 @@ def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_th
     assert not sidecars["n4"].health.findings.pending
     sidecars.stories["n1"] = Story(*four, now=sidecars.run(12).now)
     (problem,) = sidecars.run(65)["n4"].verdict().problems
-    assert problem.text.startswith("There are 4 voters, but usually 5. Removed after a failure: n5.")
+    assert problem.text.startswith("There are 4 voters. The usual number is 5. Removed after a failure: n5.")
 
 
 def test_a_removed_vault_that_returns_with_its_data_is_called_removed():
@@ -141,3 +141,11 @@ def test_a_sidecar_that_starts_after_a_seat_was_filled_does_not_page_again(size)
     assert labels_with(sidecars, 90, 1, 2) == {"n1": departed, "n2": departed}
     sidecars.stopped.add("n1")
     assert labels_with(sidecars, 90, 1, 2) == {"n1": departed, "n2": departed}
+
+
+def test_the_ticket_about_missing_voters_has_the_present_number_until_it_ends():
+    story = Story(*SERVERS[:3])
+    run(story, 20, [1, 2, 3], ())
+    assert run(story, 70, [1], ())["voters_missing", ""].text.startswith("There is 1 voter. The usual number")
+    story.take(Configuration((SERVERS[0], *SERVERS[3:5])))
+    assert story.verdict().problems[-1].text.startswith("There are 3 voters.")

@@ -110,7 +110,7 @@ def notices_of(
             if problem.check.affects_writes or not is_off:
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 with_texts = worded(
-                    _with_count(problem, verdict),
+                    _with_size(_with_count(problem, verdict), state),
                     state,
                     sidecar,
                     all_problems,
@@ -167,6 +167,19 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
     lost = 0 if problem.cause is BLOCKED else len(problem.members)
     enough = enough_of(lost, needed=quorum.quorum - quorum.voters_online)
     return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
+
+
+def _with_size(problem: Problem, state: ClusterState) -> Problem:
+    """Return a ``voters_missing`` whose details begin with the present number of voters.
+
+    The problem fires for some seconds after a voter has joined, so the number at the time of its finding
+    would contradict the views. Other problems are returned unchanged.
+    """
+    if problem.check is not VOTERS_MISSING or not (voters := len(state.members.voters)):
+        return problem
+    count = "There is 1 voter." if voters == 1 else f"There are {voters} voters."
+    latest = problem.latest and _with_size(problem.latest, state)
+    return replace(problem, detail=joined(count, problem.detail), latest=latest)
 
 
 def worded(

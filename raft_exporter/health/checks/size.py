@@ -68,7 +68,8 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     may_vote = [peer for peer in non_voters if (peer, Sign.REMOVED) not in inputs.signs]
     if configured is not None:
         if 0 < voters < configured:
-            yield _after_promotion(inputs, waiting, _count(inputs, f" instead of {configured}", non_voters))
+            detail = _with_names(inputs, f"The sidecar expects {configured}.", non_voters)
+            yield _after_promotion(inputs, waiting, detail)
     elif waiting:
         yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and inputs.leader.exists and arriving.isdisjoint(may_vote):
@@ -80,9 +81,7 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
             return
         wait = _SHRINKING if voters >= FAULT_TOLERANT and not failed else None
         if reason := _why_more(voters, state.roster):
-            yield Finding(
-                raise_after=wait, cause=_SHRUNK, detail=_count(inputs, f", but {reason}", non_voters)
-            )
+            yield Finding(raise_after=wait, cause=_SHRUNK, detail=_with_names(inputs, reason, non_voters))
 
 
 def _is_reported_offline(inputs: CheckInput, peer: str) -> bool:
@@ -96,22 +95,23 @@ def _after_promotion(inputs: CheckInput, waiting: Sequence[str], detail: str) ->
     return Finding(cause=_NOT_PROMOTED if waiting else None, extra_wait=inf if is_new else 0.0, detail=detail)
 
 
-def _count(inputs: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
-    """Return sentences with the number of voters, the non-voters, and the failed voters that were removed."""
-    voters = len(inputs.state.members.voters)
-    count = "There is 1 voter" if voters == 1 else f"There are {voters} voters"
+def _with_names(inputs: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
+    """Return the ``expectation``, then the non-voters, and the failed voters that were removed.
+
+    ``alerts/notifications.py`` puts the number of voters in front, because a finding outlasts its moment.
+    """
     vacancies = inputs.state.roster.vacancies
     failed = [peer for peer, seat in vacancies.items() if seat.failed and peer not in non_voters]
     lists = {"Not a voter": non_voters, "Removed after a failure": failed}
     names = "".join(f" {label}: {inputs.state.names_of(peers)}." for label, peers in lists.items() if peers)
-    return f"{count}{expectation}.{names}"
+    return f"{expectation}{names}"
 
 
 def _why_more(voters: int, roster: Roster) -> str:
     """Return why the cluster should have more voters, or an empty text."""
     if voters < roster.size:
         is_of_servers = roster.size == roster.bootstrap_expect
-        return f"bootstrap_expect is {roster.size}" if is_of_servers else f"usually {roster.size}"
+        return f"{'bootstrap_expect' if is_of_servers else 'The usual number'} is {roster.size}."
     if voters == 2 and roster.bootstrap_expect != 2:
-        return f"it takes {FAULT_TOLERANT} to tolerate a failure"
+        return f"It takes {FAULT_TOLERANT} to tolerate a failure."
     return ""
