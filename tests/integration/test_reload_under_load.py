@@ -4,6 +4,7 @@ import asyncio
 import os
 import signal
 import sys
+import time
 
 import pytest
 import yaml
@@ -24,6 +25,8 @@ RELOADS = 500
 SCRAPES_PER_SECOND = 20
 WARMUP = 50
 """Reloads before the first measurement of memory and descriptors."""
+RENEWED_AFTER = 10
+"""Seconds after which a probe replaces its connection, with or without a reload."""
 RELOAD_METRIC = "raft_exporter_config_last_reload_successful"
 HEARTBEAT_METRIC = "raft_peer_heartbeats_total"
 TOKEN = "hush"
@@ -141,6 +144,7 @@ async def test_five_hundred_reloads_do_not_affect_scrapes_and_connections(home, 
         load = Load(tmp_path, session, address)
         load.write(load.valid_config(0))
         command = [sys.executable, "-m", "raft_exporter", "run", "--config", str(load.file)]
+        began = time.monotonic()
         process = home.run(Process("sidecar", command, tmp_path / "reloads.log"))
         await until(lambda: process.pid and load.socket.exists() and "serving" in process.log.read_text(), 30)
         tasks = [asyncio.create_task(load.scrape_continuously()), asyncio.create_task(load.observe())]
@@ -168,7 +172,7 @@ async def test_five_hundred_reloads_do_not_affect_scrapes_and_connections(home, 
         assert load.scrapes > RELOADS / 100 * SCRAPES_PER_SECOND
         assert after.value(HEARTBEAT_METRIC, peer="n2") == load.heartbeats
         assert last.value("raft_exporter_source_up", source="observer") == 1
-        assert n2.connections == 1
+        assert 1 <= n2.connections <= 1 + (time.monotonic() - began) // RENEWED_AFTER
         assert last.states["n2"] == "online"
         assert last.value("raft_peer_transitions_total", peer="n2", to="suspect") == 0
         # The number of descriptors varies with the scrapes.
