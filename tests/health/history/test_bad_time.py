@@ -131,3 +131,19 @@ def test_an_outage_every_ninety_seconds_opens_a_ticket_and_later_pages():
     assert page.text == "Writes were blocked for 5 of the last 15 minutes."
     assert alerts(sidecars.run(100)) == {TICKET}
     assert alerts(sidecars.run(210)) == set()
+
+
+def test_a_problem_begins_with_the_first_counted_time_and_outlasts_a_later_page():
+    tally = Tally(limit=180, calm=900)
+    assert tally.seconds == 0
+    tally.update(100, 200, told_at=NEVER_TOLD)
+    tally.update(300, 380, told_at=NEVER_TOLD)
+    assert tally.since == 100
+    tally.update(None, 400, told_at=390)
+    assert (tally.since, tally.seconds) == (100, 180)
+
+
+def test_an_outage_that_has_paged_does_not_count_even_if_it_outlasts_the_page():
+    tally = Tally(limit=180, calm=900)
+    tally.update(0, 300, told_at=100)
+    assert (tally.since, tally.seconds) == (None, 0)

@@ -234,3 +234,15 @@ def test_a_probe_that_has_worked_all_the_time_refutes_an_outage_without_proof(
     writes = Writes(at=21, probes=ProbedWrites(worked=(works_since, 21)), may_stop=may_stop)
     outages.update(writes, woke_at=0, reported_starts=())
     assert (outages.last is None) is is_refuted
+
+
+def test_one_working_probe_beside_the_failing_ones_does_not_move_the_start():
+    probes = {"failing_since": 11, "interrupted_since": 11}
+    outages = Recorder().works(10).unknown(30, probes_work=True, **probes).outages
+    writes = Writes.of(41, ProbedWrites(**probes), Inference(), has_just_failed=False)
+    assert outages.update(writes, woke_at=0, reported_starts=()) == 11
+
+
+def test_an_outage_whose_end_the_probes_have_measured_has_an_end():
+    last = Recorder().works(10).problem(20, failing_since=11).works(1, probes_work=True).outages.last
+    assert (last.end, last.has_end, last.has_exact_end) == (30, True, True)

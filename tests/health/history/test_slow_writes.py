@@ -81,3 +81,36 @@ def test_the_usual_latency_needs_twenty_quick_seconds_and_ignores_slow_ones():
     assert Window().quick(18).slowly(10).quick(100).slow.usual is None
     slow = Window().quick(20).slowly(600, 1.0).slowly(30, 2.0).slow
     assert (slow.usual, slow.latency) == (0.02, 2.0)
+
+
+@pytest.mark.parametrize(("open_for", "stays"), [(0, False), (28, False), (30, True)])
+def test_a_page_withdraws_only_a_ticket_that_is_not_sent_yet(open_for, stays):
+    window = Window().quick(10).slowly(90)
+    assert window.is_slow
+    window.slow.update(Writes(at=window.now, probes=ProbedWrites(is_on=True)), paged_at=window.now + open_for)
+    assert window.is_slow is stays
+
+
+def test_a_page_covers_the_time_before_it():
+    slow = Window().failing(10, pages=True).slow
+    assert (slow.is_covered(5), slow.is_covered(15), SlowWrites().is_covered(5)) == (True, False, False)
+
+
+def test_more_frequent_entries_do_not_make_the_usual_latency_known_sooner():
+    slow = SlowWrites()
+    for at in range(15):
+        slow.update(
+            Writes(at=at, state=WriteState.GOOD, probes=ProbedWrites(is_on=True, latency=0.02)),
+            paged_at=NO_PAGE,
+        )
+    assert slow.usual is None
+
+
+def test_the_usual_latency_is_that_of_the_last_hour():
+    assert Window().quick(2400).play(2000, WriteState.GOOD, 0.0).slow.usual == 0.0
+
+
+def test_the_problem_begins_with_the_whole_of_its_first_slow_stretch():
+    window = Window().quick(10)
+    window.now += 2
+    assert window.slowly(90).slow.since == 10

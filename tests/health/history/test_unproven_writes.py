@@ -2,6 +2,7 @@
 
 import pytest
 
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.unproven_writes import UnprovenWrites
 from raft_exporter.health.history.writes import Inference, Writes
@@ -37,6 +38,7 @@ class Entries:
 def test_a_new_record_lacks_nothing():
     unproven = UnprovenWrites()
     assert (unproven.is_lacking, unproven.is_overdue, unproven.was_overdue) == (False, False, False)
+    assert unproven.lacked_at == NEVER
 
 
 def test_a_minute_without_evidence_is_overdue():

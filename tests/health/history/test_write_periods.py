@@ -146,3 +146,10 @@ def test_spans_that_touch_are_joined_and_an_empty_cut_removes_nothing():
         (9, 10),
         (12, 18),
     ]
+
+
+def test_an_observed_outage_lasts_until_writes_are_seen_to_work():
+    periods = deque()
+    for period in (blocked(10, 20), works(22, 30)):
+        add_observed(periods, period)
+    assert list(periods) == [blocked(10, 20), works(20, 30)]

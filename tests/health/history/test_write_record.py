@@ -41,7 +41,11 @@ def test_measurements_are_joined_unless_time_is_missing_or_the_clock_steps_back(
     ]
 
 
-@pytest.mark.parametrize(("woke_at", "start"), [(21, -40), (0, 10)], ids=["a pause", "a step of the clock"])
+@pytest.mark.parametrize(
+    ("woke_at", "start"),
+    [(21, -40), (20, -40), (0, 10)],
+    ids=["a pause", "a pause just after the entry", "a step of the clock"],
+)
 def test_an_outage_goes_on_while_the_sidecar_is_paused(woke_at, start):
     record, probes = WriteRecord(), ProbedWrites(failing_since=10)
     record.enter(record.entry(probes, Inference(), 20), 1000, woke_at=0)

@@ -124,6 +124,8 @@ def test_the_last_commit_is_the_later_of_the_seen_and_the_reported_one(evidence,
     node = evidence.state.node
     node.committed_at, node.status = 1, replace(node.status, commit_age=age)
     assert evidence.infer().committed_at == committed_at
+    node.status = None
+    assert evidence.infer().committed_at == 1
 
 
 @pytest.mark.parametrize(
@@ -206,6 +208,7 @@ def test_a_leader_whose_api_is_silent_beside_a_missing_voter_may_not_serve_yet(
         ("1", "12345", "234", "2", "", True),
         ("1", "123", "12345", "2", "", False),
         ("1", "123", "12345", "4", "", True),
+        ("1", "123", "12", "4", "", True),
         ("1", "123", "1", "4", "", False),
         (None, "123", "", "", "12", True),
         ("9", "123", "", "", "", True),

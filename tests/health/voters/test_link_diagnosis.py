@@ -81,6 +81,10 @@ def test_a_sidecar_that_knows_only_its_own_port_can_find_it_closed():
     assert last_connections(observed({}, 5) | observed({"33": 0}, 5, members="3")).keys() == {"1", "2"}
 
 
+def test_a_sidecar_that_connects_to_none_of_two_members_shows_nothing_about_its_own():
+    assert last_connections(observed({"21": 0, "22": 0}, 5, members="12")).keys() == {"1", "2"}
+
+
 def test_the_latest_connection_counts():
     assert last_connections(observed({}, 5) | observed({}, 3, members="3")) == dict.fromkeys("123", 5)
 
@@ -149,11 +153,15 @@ def test_a_member_runs_if_it_answers_its_own_sidecar_behind_a_firewall(
     assert ("3" in found.running) is runs
 
 
+def failing_to(target):
+    return lambda: {"n2": {target: ObservedLink(LinkState.NO_CONNECTION, 6, 6)}}
+
+
 @pytest.mark.parametrize(("result", "runs"), [(unreachable, True), (refused, False), (probe, False)])
 def test_the_same_holds_for_the_node_of_this_sidecar(result, runs):
     story, watch = Story(N1, N2), LinkWatch()
     story.run(6, status(), result("n1"), unreachable("n2"))
-    watch.update(VoterInput.of(story.table, story.now), dict)
+    watch.update(VoterInput.of(story.table, story.now), failing_to("n1"))
     assert set(watch.diagnosis.running) == ({"n1"} if runs else set())
 
 
@@ -167,5 +175,5 @@ def test_a_member_also_runs_if_only_this_host_may_be_blocked(monkeypatch, rule, 
     monkeypatch.setattr(
         link_diagnosis, rule, lambda *given: given == (voter_input, voter_input.members["n3"])
     )
-    watch.update(voter_input, dict)
+    watch.update(voter_input, failing_to("n3"))
     assert set(watch.diagnosis.running) == running
