@@ -233,6 +233,7 @@ class Sidecar:
         server = TroubledServer(self._host, self._node.profile.command, self._node.profile.container)
         around = DiagnosticsInput(
             kind=self._node.system,
+            product=self._node.product,
             readings=self._node.readings,
             advice=self._advice(),
             hints=self._node.hints,

@@ -120,6 +120,8 @@ class DiagnosticsInput(Struct, frozen=True):
     write_probe: WriteProbe | None = None
     """The write probe of this sidecar. None if it is off."""
     load: WriteLoad | None = None
+    product: str | None = None
+    """The name to show in place of ``kind``, such as ``openbao``."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -235,7 +237,7 @@ def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
 
 def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> Iterator[Check]:
     node, members = state.node, state.members
-    kind = f", {around.kind}" if around.kind else ""
+    kind = f", {around.product or around.kind}" if around.kind else ""
     if node.id is None and api_fails and "id" not in around.hints:
         yield Check("node", None, f"{_UNTIL_FIXED}{kind}")
     elif node.id is None:

@@ -137,6 +137,8 @@ async def test_openbao_keeps_the_system_vault_and_has_its_own_product(version, p
     async with served(Node(answers)) as url, running(asking(url, kind="vault")) as sidecar:
         await until(lambda: sidecar.view().node.product == product)
         assert sidecar.view().node.system == "vault"
+        (line,) = (each for each in sidecar.checkup().checks if each.name == "node")
+        assert line.text.endswith(f", {product}")
 
 
 async def test_missing_permissions_are_a_hint():
