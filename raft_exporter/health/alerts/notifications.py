@@ -110,7 +110,7 @@ def notices_of(
             if problem.check.affects_writes or not is_off:
                 is_muted = is_off or _is_overridden(problem, muted_members(problem, overrides), verdict)
                 with_texts = worded(
-                    _with_size(_with_count(problem, verdict), state),
+                    _with_count(problem, verdict),
                     state,
                     sidecar,
                     all_problems,
@@ -169,17 +169,15 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
     return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
 
 
-def _with_size(problem: Problem, state: ClusterState) -> Problem:
-    """Return a ``voters_missing`` whose details begin with the present number of voters.
+def _present_size(problem: Problem, state: ClusterState) -> str:
+    """Return the number of voters for a ``voters_missing``. Empty for any other problem.
 
     The problem fires for some seconds after a voter has joined, so the number at the time of its finding
-    would contradict the views. Other problems are returned unchanged.
+    would contradict the views.
     """
     if problem.check is not VOTERS_MISSING or not (voters := len(state.members.voters)):
-        return problem
-    count = "There is 1 voter." if voters == 1 else f"There are {voters} voters."
-    latest = problem.latest and _with_size(problem.latest, state)
-    return replace(problem, detail=joined(count, problem.detail), latest=latest)
+        return ""
+    return "There is 1 voter." if voters == 1 else f"There are {voters} voters."
 
 
 def worded(
@@ -207,7 +205,8 @@ def worded(
         return TemplateContext.of(state.members, state.name_of, sidecar, subject.members)
 
     check, present = problem.check, problem.present
-    words, detail = about(present), f"{present.detail} {_also_missing(present, state)}".strip()
+    words = about(present)
+    detail = joined(_present_size(present, state), present.detail, _also_missing(present, state))
     what = what_is_wrong(present, words)
     effect = effect_by_record(_usual_effect(present, is_suspicion=is_suspicion), writes)
     step = present.specific_step or check.step_for(present.cause, words, abandoned=problem.abandoned)

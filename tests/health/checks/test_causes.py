@@ -248,7 +248,7 @@ NONVOTER = Members((N1, N2, replace(N3, suffrage=Suffrage.NONVOTER)))
         "fewer than the servers expect": (
             ServerOpinion(expected_voters=3),
             Members((N1,)),
-            ("1 voter,", "bootstrap_expect is 3"),
+            ("1 voter.", "bootstrap_expect is 3"),
         ),
         "fewer than it had": (ServerOpinion(), Members((N1, N2)), ("2 voters", "3")),
     },

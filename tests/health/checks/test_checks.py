@@ -397,7 +397,7 @@ def test_a_member_that_is_no_voter_is_named_while_voters_are_missing(story):
     story.take(Configuration(servers=(N1, N2, *others), index=2))
     story.table.roster.configured = 3
     assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["quorum_at_risk", "voters_missing"]
-    assert names_all(story.summaries()[1], "2 voters", "of 3", "n3 and n4")
+    assert names_all(story.summaries()[1], "2 voters", "expects 3", "n3 and n4")
 
 
 @pytest.mark.parametrize(("override", "raised"), [(IGNORE, True), ("offline", True), ("online", False)])
