@@ -20,7 +20,7 @@ from raft_exporter.health.inputs.write_probe import SLOW_AFTER
 _RECENT_COMMIT: Final = 15.0
 """Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
 _REPORTED_WITHIN: Final = 20.0
-"""Seconds by which the sign of a commit can be late. Without a token, Nomad's metrics are that old."""
+"""Seconds by which the sign of a commit can be late. The metrics that need no token can be that old."""
 
 
 class WriteState(StrEnum):
