@@ -25,7 +25,7 @@ _HANDOVER: Final = 30.0
 
 OUTAGES: Final = {check.alert for check in CHECKS if check.affects_writes}
 _CLAIMING: Final = {*OUTAGES, "RaftQuorumAtRisk"}
-_UNSURE: Final = re.compile(r"Writes may be blocked\.|Writes work, but may stop")
+_UNSURE: Final = re.compile(r"Writes may be blocked\.|Forwarded writes may fail|Writes work, but may stop")
 """A page with such a sentence claims only that the cluster is not well."""
 _BLIND: Final = {"RaftWritesUnknown", "RaftNoReporters", "RaftQuorumUnknown"}
 """These pages claim no outage, but the person must assume one."""

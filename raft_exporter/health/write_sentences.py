@@ -24,6 +24,8 @@ class WriteEffect(StrEnum):
     MOST_FAIL = "Writes through most servers fail."
     HANG = "Writes hang."
     MAY_BE_BLOCKED = "Writes may be blocked."
+    FORWARDED_MAY_FAIL = "Forwarded writes may fail."
+    """New connections to the leader fail. The open ones may still work, so only the write probes can tell."""
     UNKNOWN = "It is unknown whether writes work."
     OFTEN_BLOCKED = "Writes fail or hang much of the time."
     UNSTEADY = "Writes keep slowing down or stopping."
@@ -54,11 +56,18 @@ _WHILE_BLOCKED: Final = {
     WriteEffect.ONE_MORE_MAY_STOP: WriteEffect.NO_TOLERANCE,
 }
 """What replaces each effect that is too hopeful while writes are blocked."""
-_OUTAGES: Final = {WriteEffect.NONE_POSSIBLE, WriteEffect.HANG, WriteEffect.MAY_BE_BLOCKED}
+_OUTAGES: Final = {
+    WriteEffect.NONE_POSSIBLE,
+    WriteEffect.HANG,
+    WriteEffect.MAY_BE_BLOCKED,
+    WriteEffect.FORWARDED_MAY_FAIL,
+}
 
 
 def effect_by_record(usual: WriteEffect | None, writes: Writes) -> WriteEffect | None:
     """Return the effect to state for a problem, given its ``usual`` effect and the record of writes."""
+    if usual is WriteEffect.FORWARDED_MAY_FAIL and writes.probes.fail:
+        return WriteEffect.BLOCKED
     if usual and writes.work is False:
         return _WHILE_BLOCKED.get(usual, usual)
     return WriteEffect.MAY_STOP if writes.may_stop and usual in _OUTAGES else usual

@@ -63,6 +63,7 @@ PORT_OF_LEADER: Final = Cause(
     "Open the firewalls for the Raft port of {member}: the other servers forward requests to it. Until then, "
     "send clients to it directly, or transfer leadership.",
     "Most servers can't connect to the Raft port of the leader {member}.",
+    effect=WriteEffect.FORWARDED_MAY_FAIL,
     restart_helps=False,
 )
 """The cause for a leader whose Raft port most servers can't connect to, so that they can't forward writes.

@@ -122,19 +122,19 @@ def test_a_single_link_is_named_by_both_ends():
         (
             ["n1", "n2"],
             {"ways": ["in"]},
-            "Writes are blocked. No other server can connect to the Raft port of n1 and n2.",
+            "Forwarded writes may fail. No other server can connect to the Raft port of n1 and n2.",
             "On n1 (10.0.0.1) and n2 (10.0.0.2), check the firewall for incoming connections to port 7000.",
         ),
         (
             ["n2", "n3"],
             {"ways": ["out"]},
-            "Writes are blocked. n2 and n3 can't connect to the Raft port of any other server.",
+            "Forwarded writes may fail. n2 and n3 can't connect to the Raft port of any other server.",
             "On n2 (10.0.0.2) and n3 (10.0.0.3), check the firewall and the routes for outgoing connections",
         ),
         (
             ["n1"],
             {"ways": ["in"]},
-            "Writes are blocked. Most servers can't connect to the Raft port of the leader n1.",
+            "Forwarded writes may fail. Most servers can't connect to the Raft port of the leader n1.",
             "Open the firewalls for the Raft port of n1",
         ),
         (
