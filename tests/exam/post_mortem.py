@@ -6,6 +6,7 @@ from math import inf
 
 from lab.judges.emergencies import RESOLUTION
 from raft_exporter.health.history.write_periods import union, without
+from raft_exporter.health.inputs.write_probe import INTERVAL
 
 _LONG_PAUSE = 10.0
 _ROUNDING = 2.0
@@ -17,13 +18,18 @@ def compare_report(exam):
     """Write a bundle and its report, and complain about each mistake in it."""
     server, file = exam.working()[0], str(exam.cluster.home / "incident.tar.gz")
     exam.command(server, "bundle", "--to", file)
-    for mistake in mistakes(exam.command(server, "report", file).stdout, exam.history):
+    report = exam.command(server, "report", file).stdout
+    for mistake in mistakes(report, exam.history, has_probe=exam.cluster.variant.write_probe):
         exam.complain(mistake)
 
 
-def mistakes(report, history):
-    """Yield each long pause that the report lacks, and each blocked time in which writes worked."""
-    listed = _interruptions(report)
+def mistakes(report, history, *, has_probe=False):
+    """Yield each long pause that the report lacks, and each blocked time in which writes worked.
+
+    If the write probes fail at once, only the next probe shows the repair. So with ``has_probe``, an outage
+    may end one interval of the probes late. Operations states that precision.
+    """
+    listed, late = _interruptions(report), _ROUNDING + (INTERVAL if has_probe else 0.0)
     # If all hosts were replaced, the report begins later, and claims nothing about the time before.
     start = _unix_time(re.search(r"(?m)^From (.*?) to ", report)[1])
     covered = union(
@@ -43,7 +49,7 @@ def mistakes(report, history):
         writes = [
             write
             for write in history.writes
-            if began + _ROUNDING < write.began and write.ended < ended - _ROUNDING
+            if began + _ROUNDING < write.began and write.ended < ended - late
             if not any(each.overlaps(write.began, write.ended) for each in history.unnoticed_repairs)
         ]
         working = {write.name for write in writes if write.acknowledged}

@@ -24,3 +24,13 @@ def test_a_pause_must_be_listed_and_nothing_else_as_blocked(periods, mistake):
     writes = [Write("n1", at, at + 0.1, acknowledged=not 100 < at < 170) for at in range(300)]
     text = report({"n1": []}, [], 0.0, 300.0, [WritePeriod(*period) for period in periods])
     assert "".join(found.split()[2] for found in mistakes(text, History(writes))) == mistake
+
+
+@pytest.mark.parametrize(
+    ("end", "has_probe", "is_wrong"), [(175, True, False), (175, False, True), (179, True, True)]
+)
+def test_only_a_measured_outage_may_end_one_probe_late(end, has_probe, is_wrong):
+    writes = [Write("n1", at, at + 0.1, acknowledged=not 100 < at < 170) for at in range(300)]
+    periods = [WritePeriod(0, 100, True), WritePeriod(100, end, False), WritePeriod(end, 300, True)]
+    text = report({"n1": []}, [], 0.0, 300.0, periods)
+    assert any(mistakes(text, History(writes), has_probe=has_probe)) is is_wrong
