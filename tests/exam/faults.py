@@ -258,10 +258,11 @@ def keep_leader_active(exam):
                 "another leader", lambda: any(each.leads() for each in cluster.servers if each is not server)
             )
         span = Span(f"{server.name} stays active", time.time())
-        within(_NOTIFIED_WITHIN, lambda: any(each.name == DEPOSED for each in exam.monitor.active()))
-        await_notification(exam, span)
-        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
-        exam.start(server)
+        with exam.away(server):  # this is a new fault, after an election that may have paged by itself
+            within(_NOTIFIED_WITHIN, lambda: any(each.name == DEPOSED for each in exam.monitor.active()))
+            await_notification(exam, span)
+            exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+            exam.start(server)
     for other in cluster.servers:  # they would stay active in later steps
         if other is not server:
             exam.until_healthy()
