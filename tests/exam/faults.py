@@ -250,6 +250,7 @@ def keep_leader_active(exam):
     """Isolate a leader that joined with a repeated unseal key. It stays active until its restart."""
     cluster = exam.cluster
     replace_hosts(exam, impatient=True)
+    exam.until_reported()  # no probe would see writes work for a second between two failovers
     server = cluster.leader()
     exam.say(f"isolate {server.name} until it has lost its leadership")
     with exam.away(server):
