@@ -17,7 +17,7 @@ def block_outgoing(exam):
     """A follower can't open connections. The leader still reaches it, so it stores each entry."""
     server = exam.follower()
     what = f"a firewall on {server.name} drops its connections to the Raft ports"
-    fault = _dropped(exam, server, "OUTPUT -d", exam.cluster.servers)
+    fault = _dropped(exam, server, "OUTPUT -d")
     _suffer_outgoing(exam, what, fault, server)
 
 
@@ -42,7 +42,7 @@ def block_incoming(exam):
     """No server can connect to a follower, so it gets no entries."""
     server = exam.follower()
     what = f"a firewall on {server.name} drops the connections to its Raft port"
-    fault = _dropped(exam, server, "INPUT -s", exam.cluster.servers)
+    fault = _dropped(exam, server, "INPUT -s")
     _suffer(exam, what, fault, [server], "No other server can connect to the Raft port of")
 
 
@@ -61,11 +61,13 @@ def block_two_hosts(exam):
     """No server can connect to two followers. Of three voters, they elect one that the third can't reach."""
     servers = exam.random.sample(exam.cluster.followers(), 2)
     what = f"firewalls on {names(servers)} drop the connections to their Raft ports"
-    fault = together(*(_dropped(exam, each, "INPUT -s", exam.cluster.servers) for each in servers))
+    fault = together(*(_dropped(exam, each, "INPUT -s") for each in servers))
     _suffer(exam, what, fault, servers, "No other server can connect to the Raft port of")
 
 
-def _dropped(exam, server, chain, others):
+def _dropped(exam, server, chain, others=()):
+    """Return a firewall between a server and the ``others``. The default is all members, even non-voters."""
+    others = others or (*exam.cluster.servers, *exam.cluster.bystanders)
     hosts = ",".join(each.host for each in others if each is not server)
     return firewall(exam.cluster, server, f"{chain} {hosts} -p tcp --dport {server.raft_port} -j DROP")
 
