@@ -94,10 +94,12 @@ def report(
     earlier = (
         WritePeriod(start, min(end, recorded_since), work=False) for start, end in blocked(events, periods)
     )
-    start = max(since, min([recorded_since, *(own[0].at for own in events.values() if own)]))
+    first_record = min([recorded_since, *(own[0].at for own in events.values() if own)])
+    start = max(since, first_record)
     all_periods = [*earlier, *_between_leaders(writes, events)]
     found = _with_proof(impact(all_periods, start, until, measured), without_majority(events))
-    pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > start]
+    # The start of the sidecars is no pause. But a report can begin in the middle of a real one.
+    pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > first_record]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
     alerts = due_alerts(problems, pauses, until)

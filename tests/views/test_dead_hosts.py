@@ -55,6 +55,11 @@ def test_the_report_of_dead_hosts_has_the_whole_outage_and_its_alert():
     ]
 
 
+def test_a_report_that_begins_during_the_outage_has_its_page_too():
+    text = report({"n1": [], "n2": isolated("n2", "n1", "n3"), "n3": []}, [], 105, 300, WRITES)
+    assert "  - Due to page after 7.00s: RaftQuorumLost.\n" in text
+
+
 def test_a_partition_counts_as_blocked_unless_a_sidecar_saw_writes_work():
     events = {"n1": isolated("n1", "n2", "n3"), "n2": isolated("n2", "n1", "n3")}
     assert re.search(r"may have been blocked for 2m10s.* For 1m58s of", report(events, [], 0, 300, WRITES))
