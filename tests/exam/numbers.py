@@ -369,7 +369,10 @@ def _silence(look, labels, _):
     host = look.host_of(labels["peer"])
     if host is None or (labels["source"] == "sidecar" and not look.is_calm):
         return None
-    return _age(look, look.host, host)
+    youngest, oldest = _age(look, look.host, host)
+    # A follower's sidecar has no contact with another follower that has TLS and no sidecar.
+    is_unseen = look.scrape.total("raft_peer_judged_state", peer=labels["peer"], state="unknown")
+    return youngest, inf if is_unseen and labels["source"] == "any" else oldest
 
 
 @_compares("raft_peer_last_contact_timestamp_seconds")
