@@ -225,8 +225,9 @@ def slow_commits(exam):
         exam.stop(leader, allowed=False)
         exam.start(leader)
     exam.until_healthy()
+    measured = "write" if cluster.variant.write_probe else "commit"
     with (
-        outage(exam, "all commits are slow", r"A commit takes \d+ ms", *cluster.servers) as named,
+        outage(exam, "all commits are slow", rf"A {measured} takes \d+ ms", *cluster.servers) as named,
         exam.slow_followers(kilobits_per_second=2000),
         importing(cluster.leader(), clients=4, size=50_000),
     ):
