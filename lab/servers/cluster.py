@@ -239,6 +239,10 @@ class Cluster(RaftCluster):
         self.set_members([*self.servers, server])
         self._joined.add(server)
 
+    def keep_data(self, servers):
+        """Start these servers with their data until the cluster is healthy, even if a leader omits them."""
+        self._joined.difference_update(servers)
+
     def power_off(self, server):
         """End all that runs on a host. The other hosts get no answer, not even a reset."""
         self.network.set_connected(server.number, connected=False)

@@ -172,6 +172,7 @@ def old_servers_return(exam):
         require("a write", lambda: recovered.put("recovered", "1"))
         time.sleep(2 * judge.ALERT_DELAY)
         with exam.away(*old):  # this is a new fault
+            cluster.keep_data(old)
             exam.start(*old)
             leader = require(
                 "an old server leads", lambda: next((each for each in old if each.leads()), None)
