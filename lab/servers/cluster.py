@@ -240,7 +240,7 @@ class Cluster(RaftCluster):
         self._joined.add(server)
 
     def keep_data(self, servers):
-        """Start these servers with their data until the cluster is healthy, even if a leader omits them."""
+        """Do not wipe these servers if a leader omits them. That holds until the cluster is healthy."""
         self._joined.difference_update(servers)
 
     def power_off(self, server):

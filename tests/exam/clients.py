@@ -11,7 +11,7 @@ from lab.timeline import Span
 from lab.waiting import require, within
 from raft_exporter.demo.openbao import start_together
 from tests.exam.examination import names
-from tests.exam.outages import outage, rejoin
+from tests.exam.outages import installed_snapshots, outage, rejoin
 
 _MOST = "Most servers can't forward requests.*The leader itself works"
 _CLOSED_PORT = 8199
@@ -151,13 +151,19 @@ def _is_one_cluster(server, other):
     return server.put("joined", "1") and other.read("joined") == "1"
 
 
+def _expect_overwritten(exam, recovered, leader):
+    exam.say(f"{leader.name} has overwritten the data of {recovered.name}")
+    if recovered.read("recovered") is not None:
+        exam.complain("the write after the recovery has survived, but the manual calls it lost")
+
+
 def old_servers_return(exam):
     """One server is recovered alone. Against the advice, the others start with their old data.
 
-    They elect a leader, which contacts the recovered server. That has one of two results, which the step
-    can't choose. If the recovered server keeps its data, there are two clusters, and a page must say so.
-    Otherwise, the old leader overwrites that data, and no notification tells of the lost writes: see
-    "Known wrong reports" in docs/troubleshooting.md.
+    They elect a leader, which can overwrite the recovered server at any time. The step can't choose when.
+    Until then, there are two clusters, and a page must say so. If the operator stops the server in time, its
+    data must survive. Otherwise, no notification tells of the lost writes: see "Known wrong reports" in
+    docs/troubleshooting.md.
     """
     cluster, recovered = exam.cluster, exam.follower()
     old = [each for each in cluster.servers if each is not recovered]
@@ -172,19 +178,23 @@ def old_servers_return(exam):
         require("a write", lambda: recovered.put("recovered", "1"))
         time.sleep(2 * judge.ALERT_DELAY)
         with exam.away(*old):  # this is a new fault
+            logged = recovered.log.stat().st_size
             cluster.keep_data(old)
             exam.start(*old)
             leader = require(
                 "an old server leads", lambda: next((each for each in old if each.leads()), None)
             )
             if within(_OVERWRITTEN_WITHIN, lambda: _is_one_cluster(recovered, leader)):
-                exam.say(f"{leader.name} has overwritten the data of {recovered.name}")
-                if recovered.read("recovered") is not None:
-                    exam.complain("the write after the recovery has survived, but the manual calls it lost")
+                _expect_overwritten(exam, recovered, leader)
                 return
             named()
             exam.say(f"stop {recovered.name}")
             recovered.stop(patience=30)
+            if installed_snapshots(recovered, logged):
+                exam.start(recovered)
+                require("one cluster", lambda: _is_one_cluster(recovered, leader))
+                _expect_overwritten(exam, recovered, leader)
+                return
             time.sleep(2 * judge.ALERT_DELAY)
         exam.say(f"keep {recovered.name}, and stop {names(old)}")
         with exam.away(*old):

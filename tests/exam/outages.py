@@ -182,6 +182,11 @@ def audit_log_is_gone(exam):
         exam.expect_writes(Rule.ADVICE_WORKS, "the operator repaired the audit logs", faults.ADVICE_WITHIN)
 
 
+def installed_snapshots(server, logged):
+    """Return how many snapshots a server has got from a leader since its log had ``logged`` bytes."""
+    return server.log.read_bytes()[logged:].lower().count(b"installed remote snapshot")
+
+
 def snapshot_loop(exam, *, loses_data=False):
     """The leader deletes its log during each snapshot. The first step must end that, on the same link."""
     cluster, leader, server = exam.cluster, exam.cluster.leader(), exam.follower()
@@ -208,8 +213,7 @@ def snapshot_loop(exam, *, loses_data=False):
                     exam.history.bad_advice.append(
                         Span("more trailing logs do not end the loop", time.time())
                     )
-        installed = server.log.read_bytes()[logged:].lower().count(b"installed remote snapshot")
-        exam.say(f"{server.name} has installed {installed} snapshots")
+        exam.say(f"{server.name} has installed {installed_snapshots(server, logged)} snapshots")
         leader.keep_log(routine.TRAILING_LOGS)
 
 
