@@ -391,8 +391,9 @@ PEER_SILENCE: Final = Metric(
     "Time since the last contact with the member, by source. heartbeat: Raft heartbeats between this "
     "node and the member. raft: Raft probes. sidecar: reports of the member's own sidecar. report: "
     "contacts that other sidecars report. any: this sidecar's own last contact, by a heartbeat or a probe, "
-    "without the contacts that other sidecars report. Before the first contact, any counts from when the "
-    "sidecar began to watch the member. The other sources are NaN then, and after they have ended.",
+    "without the contacts that other sidecars report. Before the first contact, the source any "
+    "counts from when the sidecar began to watch the member. Each other source is NaN before its first "
+    "contact, and after it has ended.",
     ("peer", "source"),
 )
 PEER_LAST_CONTACT: Final = Metric(
