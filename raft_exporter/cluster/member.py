@@ -266,7 +266,7 @@ class Member:
         That is the case if it went offline, refused a probe, changed its address, or was still new in the
         cluster.
         """
-        return max((*self._failures, self._failed_at, self._refused_at, self.moved_at, self.grace_until)) > at
+        return max(self.last_failure_at, self._refused_at, self.moved_at, self.grace_until) > at
 
     @property
     def stopped_at(self) -> float:
@@ -284,6 +284,11 @@ class Member:
     def failed_with_closed_port(self) -> bool:
         """Whether the member's Raft port was closed in its last failure, so that its process had ended."""
         return max(self._refused_at, self.ended_at) >= self._failed_at - _DETECTION > NEVER
+
+    @property
+    def last_failure_at(self) -> float:
+        """When the member last went offline, or :data:`NEVER` if it has not."""
+        return max((*self._failures, self._failed_at))
 
     @property
     def first_failure_at(self) -> float:

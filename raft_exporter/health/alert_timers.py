@@ -1,7 +1,7 @@
 """The times in the life of an alert, and how they follow from the settings of Prometheus and Alertmanager.
 
 The sidecar can't ask Prometheus what it has scraped, or Alertmanager what it has sent. It predicts both from
-the five settings at the top of this module, which are those of the shipped rules and examples. The other
+the six settings at the top of this module, which are those of the shipped rules and examples. The other
 times follow from them, except for the last three, which are choices.
 
 docs/development/architecture.md draws the states of an alert, under "The life of an alert". All times are in
@@ -12,7 +12,7 @@ from __future__ import annotations
 
 from typing import Final
 
-# The next five times are what the sidecar assumes about the settings of Prometheus and Alertmanager.
+# The next six times are what the sidecar assumes about the settings of Prometheus and Alertmanager.
 
 USUAL_SCRAPE: Final = 15.0
 """The scrape interval of the job that ``setup`` prints."""
@@ -31,6 +31,8 @@ GROUP_WAIT: Final = 30.0
 So a ticket counts as sent when it has fired for this long without being inhibited. A page counts as sent at
 once, because its ``group_wait`` is 1 s.
 """
+GROUP_INTERVAL: Final = 10.0
+"""Alertmanager's ``group_interval`` for pages: the longest delay of a resolved notification."""
 
 # The times in this group follow from the scrape interval of Prometheus.
 
@@ -40,6 +42,11 @@ OUTAGE_HELD: Final = USUAL_SCRAPE + EVALUATION
 That is enough for one usual scrape and one evaluation, which give the alert its text for the resolved
 notification. The time is not longer than that, because this page inhibits the other alerts, and their advice
 is needed as soon as writes work.
+"""
+RESOLVED_WITHIN: Final = USUAL_SCRAPE + EVALUATION + GROUP_INTERVAL
+"""For how long the pager can take to hear that an alert has stopped firing: 30 s.
+
+If the alert returns within this time, the pager may get only one resolved notification for both.
 """
 SHORTEST_OUTAGE_ALERT: Final = SLOWEST_SCRAPE
 """For how long the alert of an outage is exported at least, so that no scrape misses it: 60 s.

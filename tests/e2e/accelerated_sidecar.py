@@ -9,7 +9,7 @@ SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
 _SHORTENED = (
     *("HELD", "OUTAGE_HELD", "MUTED_HELD", "SHORTEST_OUTAGE_ALERT"),
-    *("WAIT_FOR_DETAILS", "GROUP_WAIT", "EXPORTER_DOWN_EVALUATION"),
+    *("WAIT_FOR_DETAILS", "GROUP_WAIT", "EXPORTER_DOWN_EVALUATION", "RESOLVED_WITHIN"),
 )
 
 if __name__ == "__main__":

@@ -514,8 +514,9 @@ def leaders_starve(exam):
             _restart_if_deposed(exam, leader)
             exam.until_healthy()
         time.sleep(5)
-    # It counts the elections of 15 minutes, so it can have begun in an earlier step.
-    _expect_cause(exam, "keeps changing.*CPU", began, exam.monitor.active)
+    # The ticket counts the elections of 15 minutes, so it can have begun in an earlier step. If the
+    # interruptions are long, RaftNoLeader pages in its place.
+    _expect_cause(exam, "keeps (pausing or )?changing.*overload", began, exam.monitor.active)
 
 
 def rebuild_server(exam):

@@ -11,7 +11,7 @@ from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
-from tests.health.alerts.outages import resolutions
+from tests.health.alerts.outages import resolutions, without
 from tests.health.probing import alerts, only_sidecar, running, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
@@ -189,6 +189,16 @@ def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
         "Writes work again, after 25 s. That was the last of 2 outages. All voters work."
     }
     assert reported(sidecars) == pytest.approx([42, 25], abs=1)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("gap", "others"), [(10, " That was the last of 2 outages."), (50, "")])
+def test_the_last_message_counts_an_earlier_outage_whose_alert_may_not_have_resolved(gap, others):
+    sidecars = without(without(ProbingSidecars(), "n2", "n3", seconds=45), seconds=53)
+    assert not alerts(sidecars)
+    without(without(sidecars.run(gap), "n2", "n3", seconds=20), seconds=15)
+    series = sidecars["n1"].health.exported.series["quorum_lost", ""]
+    assert series.resolution == f"Writes work again, after 20 s.{others} All voters work."
 
 
 @pytest.mark.slow

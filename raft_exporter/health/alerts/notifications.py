@@ -124,6 +124,7 @@ def notices_of(
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
                         is_rejoining=_is_rejoining(problem, verdict),
+                        last_failure_at=_last_failure_at(problem, verdict, state),
                     )
                 )
         return found
@@ -426,6 +427,22 @@ def _is_rejoining(problem: Problem, verdict: Verdict) -> bool:
     """Return whether a problem is ``quorum_at_risk``, and all voters that it names are on their way back."""
     voters = (verdict.voters.get(peer) for peer in problem.missing_ids or problem.members)
     return problem.check is QUORUM_AT_RISK and all(voter and voter.absence in _RETURNING for voter in voters)
+
+
+def _last_failure_at(problem: Problem, verdict: Verdict, state: ClusterState) -> float | None:
+    """Return when the voters of a ``quorum_at_risk`` last went offline, if they all work at present.
+
+    The result is None if one of them is missing for another reason than its past failures.
+    """
+    peers = problem.missing_ids or problem.members
+    working = {
+        peer
+        for peer, voter in verdict.voters.items()
+        if voter.absence is Absence.REPEATED and voter.takes_part and peer in state.members
+    }
+    if problem.check is not QUORUM_AT_RISK or not working.issuperset(peers):
+        return None
+    return max((state.members[peer].last_failure_at for peer in peers), default=None)
 
 
 def _with_parts(problems: Sequence[Problem]) -> tuple[Problem, ...]:

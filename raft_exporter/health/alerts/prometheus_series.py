@@ -33,6 +33,7 @@ from raft_exporter.health.alert_timers import (
     OUTAGE_HELD,
     QUIET_AFTER_MUTE,
     QUIET_AFTER_OUTAGE,
+    RESOLVED_WITHIN,
     SHORTEST_OUTAGE_ALERT,
     WAIT_FOR_DETAILS,
 )
@@ -45,6 +46,7 @@ from raft_exporter.health.checks.check import CheckInput, Key, Subject
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
+from raft_exporter.health.history.write_periods import Span
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.problems.inhibition import INHIBITING, is_inhibited, is_part
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -140,6 +142,11 @@ class ExportedAlerts:
         That is the end of its series, plus the ``keep_firing_for`` of its rule. So an entry can outlast its
         series.
         """
+        self._notified: dict[Key, Span] = {}
+        """For each alert whose notification may still be open: when it began, and its ``fires_until``.
+
+        One notification can cover two series, if the second begins before the resolved message is sent.
+        """
         self._muted_at: dict[Key, float] = {}
         """When each problem was last muted, if that was within the last ``QUIET_AFTER_MUTE`` seconds."""
         self._relayed_since: dict[Key, float] = {}
@@ -219,6 +226,7 @@ class ExportedAlerts:
             self.series[key] = series._replace(
                 held_until=max(series.held_until, min(until, now + EVALUATION))
             )
+        self._note_notifications(now)
 
     def conclude(self, inputs: CheckInput, verdict: Verdict) -> None:
         """Finish the series after :meth:`update`: note whether writes work, and add the resolution texts."""
@@ -279,7 +287,8 @@ class ExportedAlerts:
         # notification from the start.
         if problem.check is TEST_ALERT:
             return series._replace(resolution=TEST_ENDED)
-        resolution = resolution_of(problem, series.since, inputs, verdict) if series.has_ended else ""
+        alerted_at, _ = self._notified[problem.key]
+        resolution = resolution_of(problem, alerted_at, inputs, verdict) if series.has_ended else ""
         is_repaired = bool(resolution and verdict.writes.work)
         weight = Weight(series.weight.level, TextRank.REPAIRED) if is_repaired else series.weight
         return series._replace(resolution=resolution, weight=weight)
@@ -307,10 +316,8 @@ class ExportedAlerts:
         """
         weight = Weight(level, TextRank.of(problem))
         earlier = self.series.get(problem.key)
-        # Just after an outage, ``quorum_at_risk`` gets no series if its voters are on their way back. A page
-        # that Alertmanager has already sent keeps its series.
-        ends_outage = problem.is_rejoining and now - self.outage_at < QUIET_AFTER_OUTAGE
-        is_over = ends_outage and not (earlier and earlier.is_delivered)
+        # A page that Alertmanager has already sent keeps its series.
+        is_over = self._follows_from_outage(problem, now) and not (earlier and earlier.is_delivered)
         if problem.waits_for or is_over:
             return None
         if earlier and set(problem.missing_ids) <= set(earlier.problem.missing_ids):
@@ -324,6 +331,27 @@ class ExportedAlerts:
         if problem.notifies and is_due and problem.key not in self._muted_at:
             return AlertSeries(_with_earlier_label(problem, departed), weight, now, now)
         return None
+
+    def _follows_from_outage(self, problem: Problem, now: float) -> bool:
+        """Return whether a ``quorum_at_risk`` is only what remains of an outage that has paged.
+
+        The operator has nothing more to do then, so it gets no series. There are two cases:
+
+        - The outage has just ended, and the voters are on their way back.
+        - The voters work, and have not gone offline since that page. For example, n1 and n3 hang in turn
+          while they lead. They do not count for five more minutes, but only a further failure pages.
+        """
+        if problem.last_failure_at is not None:
+            return problem.last_failure_at < self.outage_at
+        return problem.is_rejoining and now - self.outage_at < QUIET_AFTER_OUTAGE
+
+    def _note_notifications(self, now: float) -> None:
+        """Continue the notification of each series, or begin a new one if the last has surely resolved."""
+        still_open = {key: span for key, span in self._notified.items() if now - span[1] < RESOLVED_WITHIN}
+        self._notified = still_open | {
+            key: (still_open[key][0] if key in still_open else series.since, self.fires_until[key])
+            for key, series in self.series.items()
+        }
 
 
 def _with_inhibition(series: AlertSeries, firing: Set[Key], now: float) -> AlertSeries:

@@ -38,7 +38,7 @@ _UNNOTICED: Final = 5.0
 def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdict: Verdict) -> str:
     """Return the text of the resolved notification for a problem. Empty without evidence of a repair.
 
-    ``alerted_at`` is when the sidecar began to export the problem's alert.
+    ``alerted_at`` is when the problem's notification began.
     """
     check = problem.check
     # While writes are not known to work, only an alert about writes gets a text. Any other alert may be about

@@ -105,6 +105,11 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The seconds until the problem notifies. It waits because its members may only be restarting."""
     is_rejoining: bool = False
     """For ``quorum_at_risk``: whether all the voters that it names are on their way back."""
+    last_failure_at: float | None = None
+    """For a ``quorum_at_risk`` that rests only on past failures: when one of its voters last went offline.
+
+    Those voters work at present, but have gone offline too often to count. None for any other problem.
+    """
     part_of: Key | None = None
     """The problem that notifies in place of this one, because this one is its consequence or milder form."""
 

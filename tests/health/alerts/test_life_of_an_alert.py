@@ -62,7 +62,9 @@ def test_the_timers_assume_the_intervals_of_the_shipped_rules():
 
 
 @pytest.mark.parametrize("name", ["alertmanager.yml", "without-inhibition.yml"])
-def test_the_timers_assume_the_group_wait_of_the_shipped_routes(name):
+def test_the_timers_assume_the_times_of_the_shipped_routes(name):
     routes = yaml.safe_load((ROOT / "deploy/alertmanager" / name).read_text())["route"]["routes"]
     waits = {parse_duration(route["group_wait"]) for route in routes if route["receiver"] == "ticket"}
     assert waits == {alert_timers.GROUP_WAIT}
+    intervals = {parse_duration(route["group_interval"]) for route in routes if route["receiver"] == "pager"}
+    assert intervals == {alert_timers.GROUP_INTERVAL}

@@ -64,6 +64,44 @@ def test_no_ticket_about_the_same_leader_changes_follows_the_page():
     assert sidecars.statuses() == {"ok"}
 
 
+def starve(sidecars, times):
+    """n1 and n2 take turns: the leader hangs until it counts as offline, and then the other one leads."""
+    for _ in range(times):
+        sidecars.frozen = {sidecars.leader}
+        successor, sidecars.run(4).leader = "n2" if sidecars.leader == "n1" else "n1", ""
+        sidecars.run(5).leader = successor
+        sidecars.run(5).frozen = set()
+        sidecars.run(10)
+    return sidecars
+
+
+@pytest.mark.slow
+def test_leaders_that_went_offline_during_the_page_send_no_other_one_until_they_fail_again():
+    sidecars = starve(Pausing(), 8)
+    assert ("no_leader", "") in series(sidecars)
+    for _ in range(15):
+        assert series(sidecars.run(10)).keys() <= {("no_leader", "")}
+    assert not series(sidecars)
+    assert (sidecars.released(), sidecars.statuses()) == (set(), {"critical"})
+    sidecars.frozen = {"n2"}
+    assert ("quorum_at_risk", "") in series(sidecars.run(12))
+    sidecars.frozen = set()
+    assert not series(sidecars.run(90))["quorum_at_risk", ""].has_ended
+
+
+@pytest.mark.slow
+def test_the_page_about_a_voter_that_keeps_going_offline_outlasts_a_later_outage():
+    sidecars = Pausing()
+    for _ in range(4):
+        sidecars.frozen = {"n3"}
+        sidecars.run(12).frozen = set()
+        sidecars.run(10)
+    pause(sidecars.run(30), 5, replaced=False)
+    assert ("no_leader", "") in series(sidecars)
+    for _ in range(12):
+        assert not series(sidecars.run(10))["quorum_at_risk", ""].has_ended
+
+
 @pytest.mark.slow
 def test_a_pause_that_lasts_becomes_an_ordinary_outage():
     sidecars = pause(Pausing(), 5, replaced=True)
