@@ -26,6 +26,8 @@ from tests.exam.examination import names
 
 _NAMED_WITHIN = 200.0
 """Seconds. A member gets 90 s to catch up, and some causes must last for a minute."""
+_TICKET_WITHIN = 60.0
+"""Seconds from a problem to its ticket: a scrape, an evaluation and ``group_wait``."""
 _PROXY = """
 import socket, sys
 listener = socket.create_server((sys.argv[1], int(sys.argv[2])))
@@ -368,23 +370,33 @@ def leaders_crash(exam):
     cluster, began = exam.cluster, time.time()
 
     def named():
-        """A page can precede the second crash. Its later text and a ticket must then name the cause."""
-        notified = [alert for alert in exam.history.alerts if began <= alert.began and alert.notified < inf]
-        sent = " ".join(alert.summary for alert in notified)
-        pages = " ".join(alert.latest_text for alert in notified if alert.severity == "critical")
-        return all(re.search("keeps? going offline", text) for text in (sent, pages))
+        """A page can precede the second crash. Its later text must then name the cause."""
+        return any(re.search("keeps? going offline", alert.latest_text) for alert in pages())
 
-    exam.say("each new leader crashes")
-    with exam.away(*cluster.servers):
-        while not named() and time.time() - began < 2 * _NAMED_WITHIN:
+    def notified():
+        return [alert for alert in exam.history.alerts if began <= alert.began and alert.notified < inf]
+
+    def pages():
+        return [alert for alert in notified() if alert.severity == "critical"]
+
+    def crash_until(end, is_done=lambda: False):
+        while not is_done() and time.time() < end:
             for server in (each for each in cluster.servers if each.leads(0.2)):
                 server.kill()
                 exam.history.crashes.append(Span(server.name, time.time(), time.time()))
                 time.sleep(2)
                 server.start()
+
+    exam.say("each new leader crashes")
+    with exam.away(*cluster.servers):
+        crash_until(began + 2 * _NAMED_WITHIN, named)
         if not named():
-            exam.complain("no notification says that the servers crash")
+            exam.complain("no page says that the servers crash")
+        crash_until(time.time() + _TICKET_WITHIN)
         cluster.until_healthy()
+    for ticket in (each for each in notified() if each.name == "RaftPeerFlapping"):
+        if any(page.notified + judge.ALERT_DELAY < ticket.began < page.ended for page in pages()):
+            exam.complain(f"a ticket about {ticket.member} repeats the page")
 
 
 def bootstrap_twice(exam):
