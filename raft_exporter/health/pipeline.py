@@ -42,7 +42,7 @@ from raft_exporter.health.checks.members import (
 from raft_exporter.health.checks.needs import WORKING_CODE
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
-from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
+from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
 from raft_exporter.health.history.entry_rate import EntryRate
 from raft_exporter.health.history.log_lag import LogHistory
 from raft_exporter.health.history.trends import Trends, probed_writes
@@ -509,7 +509,8 @@ def _outage_starts(state: ClusterState, verdict: Verdict) -> Iterator[float]:
 
 
 def _pages_for_outage(problem: Problem) -> bool:
-    return problem.check.affects_writes and problem.pages
+    """Return whether a problem pages because writes fail, even if only this sidecar's probe shows that."""
+    return (problem.check.affects_writes or problem.cause is OWN_PROBE_FAILS) and problem.pages
 
 
 def _has_own_page(problem: Problem) -> bool:

@@ -1,5 +1,7 @@
 """When slow writes open a ticket, and which place it names."""
 
+from itertools import permutations
+
 import pytest
 from msgspec.structs import replace
 
@@ -86,12 +88,14 @@ def test_the_page_takes_over_and_no_ticket_follows_the_repair():
 
 
 @pytest.mark.slow
-def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket():
-    sidecars = with_writes_of(10)
-    sidecars.evidence["n1"] = [Timed(Timer.COMMIT, 1, 8.0)]
-    assert alerts(sidecars.run(180)) == {PAGE}
+@pytest.mark.parametrize("has_reports", [True, False], ids=["an outage", "a suspected outage"])
+def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket(has_reports):
+    sidecars, page = ProbingSidecars(), PAGE if has_reports else ("writes_unknown", "")
+    sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
+    with_writes_of(10, sidecars).evidence["n1"] = [Timed(Timer.COMMIT, 1, 8.0)]
+    assert alerts(sidecars.run(180)) == {page}
     sidecars.evidence["n1"] = []
-    assert alerts(with_writes_of(0, sidecars).run(20)) == {PAGE}
+    assert alerts(with_writes_of(0, sidecars).run(20)) == {page}
 
 
 @pytest.mark.slow

@@ -381,10 +381,15 @@ PEER_UNREACHABLE: Final = HealthCheck(
 
 
 def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
-    """If this node leads, yield the followers that stay behind, or take too long for a snapshot."""
+    """If this node leads, yield the followers that stay behind, or take too long for a snapshot.
+
+    If writes take so long that they page, all followers can be far behind. So after an outage that has paged,
+    a follower gets ``CATCH_UP_TIME`` before its lag opens a ticket.
+    """
     state = inputs.state
     if state.role(inputs.now) is not Role.LEADER:
         return
+    extra_wait = inf if inputs.trends.slow_writes.is_covered(inputs.now - CATCH_UP_TIME) else 0.0
     stores_nothing = {*inputs.faults.without_entries, *inputs.faults.full_disk}
     lagging = dict(inputs.trends.log.lagging(inputs.now))
     for peer, member in state.members.items():
@@ -395,7 +400,7 @@ def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
             detail = f"It has been trying for {tried:.0f} s."
             yield Finding(peer=peer, cause=causes.why_behind(inputs, peer), detail=detail)
         elif behind > FAR_BEHIND:
-            yield Finding(peer=peer, detail=_lag_in_words(behind))
+            yield Finding(peer=peer, extra_wait=extra_wait, detail=_lag_in_words(behind))
         elif member.is_voter:
             yield from _too_slow(inputs, peer, is_gaining=peer not in lagging)
 

@@ -79,8 +79,8 @@ class ProbedWrites(Struct, frozen=True):
 
     @property
     def struggle(self) -> bool:
-        """Whether writes are slow for the whole cluster, or no probe shows a quick write."""
-        return self.are_slow or self.lack_quick_write
+        """Whether writes are slow for the whole cluster, may be failing, or no probe shows a quick one."""
+        return self.are_slow or self.lack_quick_write or self.suspected_since is not None
 
 
 class VoterProbe(NamedTuple):

@@ -1,6 +1,7 @@
 """A voter that stays too far behind to count for the failure tolerance opens one ticket."""
 
 import re
+from itertools import permutations
 
 import pytest
 
@@ -156,3 +157,16 @@ def test_slow_writes_neither_open_nor_end_the_ticket(write_takes, was_slow):
     lag(sidecars, 100, n2=5, n3=5)
     lagging = {problem.peer for problem in sidecars["n1"].health.active if problem.check.name in TICKET}
     assert lagging == ({"n3"} if was_slow else set())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("has_reports", [True, False], ids=["an outage", "a suspected outage"])
+def test_the_lag_of_writes_that_have_paged_opens_a_ticket_only_if_it_stays(has_reports):
+    sidecars = ProbingSidecars().run(10)
+    sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
+    sidecars.run(20).write_takes = 10.0
+    during = lag(sidecars, 120, n2=5, n3=5) + lag(sidecars, 90, n2=20, n3=20)
+    sidecars.write_takes = 0.0
+    after = lag(sidecars, 30, n2=20, n3=20) + lag(sidecars, 40, n3=20)
+    assert set().union(*during, *after) == {"leader_unresponsive n1" if has_reports else "writes_unknown"}
+    assert lag(sidecars, 20, n3=20)[-1] == {TICKET}
