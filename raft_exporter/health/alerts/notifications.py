@@ -432,15 +432,20 @@ def _is_rejoining(problem: Problem, verdict: Verdict) -> bool:
 def _last_failure_at(problem: Problem, verdict: Verdict, state: ClusterState) -> float | None:
     """Return when the voters of a ``quorum_at_risk`` last went offline, if they all work at present.
 
-    The result is None if one of them is missing for another reason than its past failures.
+    The result is None if one of them has any fault besides its past failures, such as a full disk.
     """
     peers = problem.missing_ids or problem.members
+    faulty = {
+        each.peer
+        for each in verdict.problems
+        if each.check.meaning.lowers_tolerance and not each.check.meaning.counts_restarts
+    }
     working = {
         peer
         for peer, voter in verdict.voters.items()
         if voter.absence is Absence.REPEATED and voter.takes_part and peer in state.members
     }
-    if problem.check is not QUORUM_AT_RISK or not working.issuperset(peers):
+    if problem.check is not QUORUM_AT_RISK or not (working - faulty).issuperset(peers):
         return None
     return max((state.members[peer].last_failure_at for peer in peers), default=None)
 

@@ -3,6 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import WriteResult
+from tests.cluster.story import unreachable
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 
@@ -87,6 +88,20 @@ def test_leaders_that_went_offline_during_the_page_send_no_other_one_until_they_
     assert ("quorum_at_risk", "") in series(sidecars.run(12))
     sidecars.frozen = set()
     assert not series(sidecars.run(90))["quorum_at_risk", ""].has_ended
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("fault", ["firewall", "no entries", "full disk"])
+def test_another_fault_of_such_a_leader_pages(fault):
+    sidecars = starve(Pausing(writes=True), 8).run(110)
+    assert not series(sidecars)
+    if fault == "firewall":
+        sidecars.block("n2", unreachable, ways=["out"])
+    elif fault == "no entries":
+        sidecars.without_entries = {"n2"}
+    else:
+        sidecars.configure("n2", free_disk=0)
+    assert ("quorum_at_risk", "") in series(sidecars.run(30))
 
 
 @pytest.mark.slow
