@@ -9,6 +9,7 @@ from raft_exporter.cluster.evidence import (
     Outcome,
     ProbeKind,
     ProbeResult,
+    RequestServed,
     Timed,
     Timer,
     WriteProbeState,
@@ -96,6 +97,16 @@ def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket(has_reports
     assert alerts(sidecars.run(180)) == {page}
     sidecars.evidence["n1"] = []
     assert alerts(with_writes_of(0, sidecars).run(20)) == {page}
+
+
+@pytest.mark.slow
+def test_a_leader_that_answers_writes_late_sends_no_second_page_until_it_answers_none():
+    sidecars = ProbingSidecars()
+    sidecars.deaf = set(permutations(sidecars.stories, 2))
+    assert alerts(with_writes_of(10, sidecars).run(60)) == {("writes_unknown", "")}
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert alerts(sidecars.run(30)) == {("writes_unknown", "")}
+    assert PAGE in alerts(sidecars.all_probes(None).run(45))
 
 
 @pytest.mark.slow
