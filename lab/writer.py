@@ -29,6 +29,8 @@ class Write(Span):
     acknowledged: bool = False
     key: str = ""
     value: int = 0
+    is_redirected: bool = False
+    """Whether the server sent the writer to another one, as a Vault standby does if it can't forward."""
 
 
 class Writer:
@@ -62,11 +64,16 @@ class Writer:
 
     def _write(self, server, stopped):
         values, count, worked = itertools.count(1), 0, True
+        responses = []
         with server.new_session() as session:
+            session.hooks["response"].append(lambda response, **_: responses.append(response))
             while not stopped.wait(WRITE_INTERVAL):
                 key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
+                responses.clear()
                 error = _put(server, session, key, str(value), self.timeout)
-                self._record(Write(server.name, began, acknowledged=not error, key=key, value=value))
+                write = Write(server.name, began, acknowledged=not error, key=key, value=value)
+                write.is_redirected = any(response.is_redirect for response in responses)
+                self._record(write)
                 # A write that hangs locks its key in Vault. Further writes to that key would not reach Raft.
                 count += error in {"", "ReadTimeout"}
                 if worked == bool(error):

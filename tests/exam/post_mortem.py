@@ -27,7 +27,8 @@ def mistakes(report, history, *, has_probe=False):
     """Yield each long pause that the report lacks, and each blocked time in which writes worked.
 
     If the write probes fail at once, only the next probe shows the repair. So with ``has_probe``, an outage
-    may end one interval of the probes late. Operations states that precision.
+    may end one interval of the probes late. Operations states that precision. The probes
+    follow no redirect, so a write that needs one does not refute them: see docs/development/wrong-reports.md.
     """
     listed, late = _interruptions(report), _ROUNDING + (INTERVAL if has_probe else 0.0)
     # If all hosts were replaced, the report begins later, and claims nothing about the time before.
@@ -52,7 +53,9 @@ def mistakes(report, history, *, has_probe=False):
             if began + _ROUNDING < write.began and write.ended < ended - late
             if not any(each.overlaps(write.began, write.ended) for each in history.unnoticed_repairs)
         ]
-        working = {write.name for write in writes if write.acknowledged}
+        working = {
+            write.name for write in writes if write.acknowledged and not (has_probe and write.is_redirected)
+        }
         # Writes count as blocked if they fail through most servers.
         if state == "blocked" and 2 * len(working) > len({write.name for write in writes}):
             yield f"the report lists the time from {_clock(began)} as blocked, but writes worked"

@@ -34,3 +34,14 @@ def test_only_a_measured_outage_may_end_one_probe_late(end, has_probe, is_wrong)
     periods = [WritePeriod(0, 100, True), WritePeriod(100, end, False), WritePeriod(end, 300, True)]
     text = report({"n1": []}, [], 0.0, 300.0, periods)
     assert any(mistakes(text, History(writes), has_probe=has_probe)) is is_wrong
+
+
+@pytest.mark.parametrize(
+    ("is_redirected", "has_probe", "is_wrong"),
+    [(True, True, False), (True, False, True), (False, True, True)],
+)
+def test_only_a_measured_outage_may_include_redirected_writes(is_redirected, has_probe, is_wrong):
+    writes = [Write("n1", at, at + 0.1, acknowledged=True, is_redirected=is_redirected) for at in range(300)]
+    periods = [WritePeriod(0, 100, True), WritePeriod(100, 170, False), WritePeriod(170, 300, True)]
+    text = report({"n1": []}, [], 0.0, 300.0, periods)
+    assert any(mistakes(text, History(writes), has_probe=has_probe)) is is_wrong
