@@ -27,7 +27,7 @@ from raft_exporter.web.access import token_from
 
 _S = TypeVar("_S", bound=Struct)
 _MAX_MEMBERS = 256
-"""The supported number of ``peers``. More cause only a warning, because earlier releases accept them."""
+"""The supported number of ``peers``. More cause a warning."""
 
 
 @click.command("check-config", epilog="Example: raft-exporter check-config raft-exporter.yml")
@@ -41,7 +41,7 @@ def check_config(path: Path, *, syntax_only: bool) -> None:
     """
     for warning in variables_without_effect(os.environ):
         _warn(warning)
-    config = configuration.load(path, _warn)
+    config = configuration.load(path)
     if len(config.peers) > _MAX_MEMBERS:
         _warn(f"{path}: peers: the limit is {_MAX_MEMBERS} members, got {len(config.peers)}")
     if not syntax_only and (faults := list(_faults(_on_this_host(config, f"{path}: "), str(path)))):

@@ -7,15 +7,10 @@ from typing import get_args
 import click
 
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.earlier_options import EarlierOptions
 from raft_exporter.demo.run import FAULT_AFTER, DemoSystem, FaultName, run_demo
 
 
-@click.command(
-    cls=EarlierOptions,
-    without_effect={"--fault-after": f"the fault starts after {FAULT_AFTER:g}s"},
-    epilog="Example: raft-exporter demo --fault kill",
-)
+@click.command(epilog="Example: raft-exporter demo --fault kill")
 @click.option(
     "--system",
     type=click.Choice(get_args(DemoSystem)),
@@ -24,7 +19,7 @@ from raft_exporter.demo.run import FAULT_AFTER, DemoSystem, FaultName, run_demo
 )
 @click.option(
     "--for",
-    "lasts",  # because of this name, click also reads RAFT_EXPORTER_DEMO_LASTS
+    "lasts",
     envvar="RAFT_EXPORTER_DEMO_FOR",
     type=Duration(minimum=0),
     help="Stop after this time, such as 30s. Default: run until Ctrl-C.",

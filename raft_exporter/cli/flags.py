@@ -21,7 +21,6 @@ from raft_exporter.config.addresses import (
 from raft_exporter.config.durations import parse_duration
 from raft_exporter.config.names import parse_directory_path, parse_file_path, parse_name, parse_server_id
 from raft_exporter.config.programs import PROGRAMS, with_defaults
-from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.config.urls import parse_api_url, parse_node_url
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import unexpected
@@ -157,10 +156,8 @@ def variables_without_effect(environment: Iterable[str]) -> Iterator[str]:
             yield f"{name} has no effect: {_NOT_READ[name]}"
         if not name.startswith(_PREFIX) or name.startswith(others) or name in run_variables:
             continue
-        flag = name.removeprefix(_PREFIX).removeprefix("RUN_")
-        if flag == "ADVERTISE":
-            yield f"{name} has no effect: {WITHOUT_EFFECT['reports.advertise']}"
-        elif not _SERVICE_LINK.fullmatch(name):
+        if not _SERVICE_LINK.fullmatch(name):
+            flag = name.removeprefix(_PREFIX).removeprefix("RUN_")
             close = difflib.get_close_matches(flag, flags, n=1)
             hint = f"did you mean {_PREFIX}RUN_{close[0]}?" if close else "'run --help' lists the flags"
             yield f"{name} has no effect: {hint}"

@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import asdict
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
 import click
-import msgspec
 from rich.console import Console
 from rich.table import Table
 from rich.text import Text
@@ -22,11 +20,9 @@ from raft_exporter.cli.replay import Replay, Settings, StateChange, Summary, rep
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.cluster.states import State
-from raft_exporter.cluster.thresholds import WITHOUT_EFFECT as POLICY_WITHOUT_EFFECT
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.config import Config, NodeConfig, check
 from raft_exporter.config.durations import format_duration
-from raft_exporter.config.schema import WITHOUT_EFFECT
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import shown
 from raft_exporter.storage.evidence_log import Record, read_records, write_file
@@ -44,9 +40,6 @@ def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -
     found: dict[str, float] = {}
     for text in texts:
         name, equals, number = text.partition("=")
-        if equals and (reason := WITHOUT_EFFECT.get(f"policy.{name}")):
-            show(f"--set {name} has no effect: {reason}", err=True)
-            continue
         if not equals or name not in Policy.__struct_fields__:
             thresholds = ", ".join(Policy.__struct_fields__)
             raise click.BadParameter(
@@ -59,7 +52,6 @@ def _thresholds(_: click.Context, __: click.Parameter, texts: tuple[str, ...]) -
     return found
 
 
-_PRESENT: Final = "The running sidecar has the current evidence: use --url to select it"
 _FILE: Final = click.Path(path_type=Path)
 
 
@@ -104,17 +96,15 @@ def rehearse(
 
     Replays the last 15 minutes with the recorded and the changed thresholds, side by side.
     """
-    stored = StoredEvidence(store) if store is not None and file is None and has_evidence(store) else None
+    if file is not None and store is not None:
+        raise click.UsageError("expected --file or --store, not both")
+    if store is not None and not has_evidence(store):
+        raise StoreError(f"{store}: expected a database with evidence. To query the sidecar, omit --store")
+    stored = None if store is None else StoredEvidence(store)
     records: Callable[[], Iterator[Record]]
     if stored is not None:
         source, records = str(store), stored.records
-        show(f"raft-exporter: {store} has the evidence from before the upgrade. {_PRESENT}", err=True)
     else:
-        if store is not None:
-            show(
-                f"raft-exporter: --store has no effect: no evidence is read from {store}. {_PRESENT}",
-                err=True,
-            )
         source = client.label if file is None else str(file)
         content = client.document(DOCUMENTS[EVIDENCE]) if file is None else read_evidence(file)
         records = partial(read_records, content, source)
@@ -194,7 +184,7 @@ class _Result:
                 "beginnings": len(self._recorded.ends) + 1,
                 **unused_blocks,
             },
-            "recorded_policies": [_thresholds_as_json(each) for each in self._recorded.policies],
+            "recorded_policies": self._recorded.policies,
             "change": self._settings,
             "timeline": [
                 {
@@ -208,8 +198,8 @@ class _Result:
             "members": [
                 {
                     "peer": peer,
-                    "recorded": _summary_as_json(recorded),
-                    "other": self._other and _summary_as_json(other),
+                    "recorded": recorded,
+                    "other": self._other and other,
                 }
                 for peer, (recorded, other) in self._members.items()
             ],
@@ -250,16 +240,6 @@ class _Result:
             if self._other:
                 _add_summary(table, "", "changed", other)
         return table
-
-
-def _thresholds_as_json(thresholds: Thresholds) -> dict[str, Any]:
-    found: dict[str, Any] = msgspec.to_builtins(thresholds)
-    found["multiples"] |= POLICY_WITHOUT_EFFECT
-    return POLICY_WITHOUT_EFFECT | thresholds.thresholds() | found
-
-
-def _summary_as_json(summary: Summary) -> dict[str, Any]:
-    return asdict(summary) | {"said_after": summary.detected_after}
 
 
 def _as_json(change: StateChange | None) -> dict[str, Any] | None:

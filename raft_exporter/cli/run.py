@@ -16,12 +16,11 @@ from typing import Any, Final, get_args
 import click
 
 from raft_exporter import config as configuration
-from raft_exporter.cli.earlier_options import EarlierOptions
 from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags, with_unit_files
 from raft_exporter.config import Config
 from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.protection import check_kept, in_use
-from raft_exporter.config.schema import WITHOUT_EFFECT, ProbePort
+from raft_exporter.config.schema import ProbePort
 from raft_exporter.runtime.dns_lookups import LookupThreads
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.logs import Level, LogFormat, event, setup
@@ -38,11 +37,7 @@ _M_ARENA_MAX: Final = -8
 """The option of the C function ``mallopt`` that limits the number of heaps."""
 
 
-@click.command(
-    cls=EarlierOptions,
-    without_effect={"--advertise": WITHOUT_EFFECT["reports.advertise"]},
-    epilog="Example: raft-exporter run --node http://127.0.0.1:8500",
-)
+@click.command(epilog="Example: raft-exporter run --node http://127.0.0.1:8500")
 @click.option("--config", type=click.Path(path_type=Path), help="Configuration file (YAML).")
 @click.option(
     "--system",
@@ -136,24 +131,19 @@ def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> No
     """
     loaded = Config()
 
-    def load(warn: Callable[[str], None] = _warn) -> Config:
+    def load() -> Config:
         nonlocal loaded
-        new = configuration.load(config, warn) if config else Config()
+        new = configuration.load(config) if config else Config()
         check_kept(in_use({"keys": loaded != Config()}), in_use({"keys": new != Config()}), f"{config}: ")
         loaded = new
         return with_flags(with_unit_files(new, os.environ), flags)
 
     _use_one_heap()
-    warnings = list(variables_without_effect(os.environ))
-    settings = load(warnings.append)
+    settings = load()
     setup(settings.log.level, settings.log.format)
-    for warning in warnings:
-        _warn(warning)
+    for warning in variables_without_effect(os.environ):
+        event(_log, logging.WARNING, "setting without effect", setting=warning)
     asyncio.run(_run(settings, load))
-
-
-def _warn(text: str) -> None:
-    event(_log, logging.WARNING, "setting without effect", setting=text)
 
 
 def _use_one_heap() -> None:

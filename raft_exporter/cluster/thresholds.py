@@ -78,20 +78,6 @@ class Policy(Struct, frozen=True):
 
 DEFAULTS: Final = Policy()
 
-_TIMES_WITHOUT_EFFECT: Final = {"dwell": 1.0, "penalty_half_life": 300.0, "rise_span_max": 60.0}
-WITHOUT_EFFECT: Final = _TIMES_WITHOUT_EFFECT | {
-    "refusals": 2,
-    "probe_failures": 3,
-    "rise": 4,
-    "flapping_above": 3.0,
-    "flapping_below": 1.0,
-}
-"""The keys of ``policy`` that the failure detector ignores, with their defaults.
-
-Earlier releases had these keys, and other programs may read them. So the metrics and the JSON still show
-them.
-"""
-
 _DEFAULT_HEARTBEAT_TIMEOUT: Final = 1.0
 """The default HeartbeatTimeout of hashicorp/raft, in seconds."""
 
@@ -160,8 +146,7 @@ class Thresholds(Struct, frozen=True, kw_only=True):
         )
 
     def thresholds(self) -> dict[str, float]:
-        """Return all thresholds in seconds, by name, including the released ones that have no effect."""
-        used = {
+        """Return all thresholds in seconds, by name."""
+        return {
             name: getattr(self, name) for name in self.__struct_fields__ if name not in {"unit", "policy"}
         }
-        return used | {name: multiple * self.unit for name, multiple in _TIMES_WITHOUT_EFFECT.items()}

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Callable
 from pathlib import Path
 from typing import Final, TypeVar
 
@@ -25,7 +24,6 @@ from raft_exporter.config.schema import (
     FILE,
     HAS_WRITE_PROBE,
     NO_WRITE_PROBE,
-    WITHOUT_EFFECT,
     Config,
     NodeConfig,
     ObserverConfig,
@@ -76,31 +74,20 @@ _PEER_FLAG: Final = "ID=HOST:PORT, or ID=HOST:PORT,nonvoter for a member without
 _ANOTHER_PEER: Final = re.compile(r"=.*:[0-9]")
 
 
-def _ignore(_: str) -> None:
-    pass
-
-
-def load(path: Path, warn: Callable[[str], None] = _ignore) -> Config:
-    """Read a configuration file. ``warn`` receives one line for each key without effect.
+def load(path: Path) -> Config:
+    """Read a configuration file.
 
     A relative path in the configuration is resolved against the configuration file's folder. If the named
     file exists only in the working directory, that file is used instead.
     """
-    config = parse(read_text(path, Faults(str(path))), str(path), warn)
+    config = parse(read_text(path, Faults(str(path))), str(path))
     return _with_paths(config, path.absolute().parent)
 
 
-def parse(text: str, source: str, warn: Callable[[str], None] = _ignore) -> Config:
+def parse(text: str, source: str) -> Config:
     """Read a configuration from YAML text. Messages start with ``source``."""
     faults = Faults(source)
-    tree = read_tree(text, faults)
-    for key, reason in WITHOUT_EFFECT.items():
-        section, name = key.split(".")
-        keys = tree.get(section) if isinstance(tree, dict) else None
-        if isinstance(keys, dict) and name in keys:
-            del keys[name]
-            warn(f"{source}: {key} has no effect: {reason}")
-    config = to_struct(tree, Config, "", faults)
+    config = to_struct(read_tree(text, faults), Config, "", faults)
     _check(config, faults)
     faults.raise_any()
     return without_own_peer(config)

@@ -592,19 +592,3 @@ class Config(Struct, frozen=True):
     policy: Policy = Policy()
     store: StoreConfig = StoreConfig()
     log: LogConfig = LogConfig()
-
-
-WITHOUT_EFFECT: Final = {
-    "policy.rise_span_max": "'policy.rise_span' has a fixed length",
-    "policy.refusals": "'policy.refusal_span' decides",
-    "policy.probe_failures": "'policy.suspect_after' decides",
-    "policy.rise": "'policy.rise_span' decides",
-    "policy.dwell": "'policy.suspect_after' decides",
-    "policy.penalty_half_life": "a member that goes offline four times in 15 minutes is flapping",
-    "policy.flapping_above": "a member that goes offline four times in 15 minutes is flapping",
-    "policy.flapping_below": "a member that goes offline four times in 15 minutes is flapping",
-    "reports.advertise": "set 'reports.url' or 'reports.sidecars' at the other sidecars",
-    "store.evidence_rows": "evidence stays in memory for 15 minutes",
-    "store.evidence_age": "evidence stays in memory for 15 minutes",
-}
-"""The keys of earlier versions that a file may still contain, each with what applies instead."""

@@ -12,7 +12,6 @@ from raft_exporter import __version__
 from raft_exporter.cluster.evidence import ObservationKind, Role, Suffrage, Timer
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.alerts.effect import EFFECT_NUMBERS
 from raft_exporter.health.checks import CHECKS
@@ -240,11 +239,8 @@ class Exposition:
 
     def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
         inputs = self._state.inputs
-        thresholds, omitted = self._state.thresholds.thresholds(), WITHOUT_EFFECT if small else ()
-        yield (
-            metrics.THRESHOLD,
-            [((name,), value) for name, value in thresholds.items() if name not in omitted],
-        )
+        thresholds = self._state.thresholds.thresholds()
+        yield metrics.THRESHOLD, [((name,), value) for name, value in thresholds.items()]
         yield metrics.BUILD_INFO, [((__version__, platform.python_version()), 1)]
         yield metrics.HTTPS, _one(https)
         reloads = self._reloads()

@@ -14,7 +14,6 @@ from aiohttp import web
 from msgspec import Meta, Struct
 
 from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT, Override
-from raft_exporter.cluster.thresholds import WITHOUT_EFFECT
 from raft_exporter.config import Config
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.history.write_periods import WritePeriod
@@ -223,7 +222,6 @@ class Handlers:
 
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())
-        config["policy"] |= WITHOUT_EFFECT
         # Earlier releases return true or false here, and never null.
         config["node"]["api"]["basic_auth"] = bool(config["node"]["api"]["basic_auth"])
         return web.Response(

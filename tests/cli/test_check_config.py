@@ -76,12 +76,11 @@ def test_a_valid_file_is_accepted_and_a_token_in_the_environment_replaces_its_fi
 
 
 def test_settings_without_effect_are_warnings(path):
-    path.write_text("store: {path: /no/raft.db, evidence_age: 1d}")
+    path.write_text("store: {path: /no/raft.db}")
     result = run("check-config", path, RAFT_EXPORTER_NODE="http://a:1")
     assert (result.exit_code, result.stdout) == (0, f"{path}: ok\n")
     assert result.stderr.splitlines() == [
         "warning: RAFT_EXPORTER_NODE has no effect: did you mean RAFT_EXPORTER_RUN_NODE?",
-        f"warning: {path}: store.evidence_age has no effect: evidence stays in memory for 15 minutes",
         f"warning: {path}: store.path: the folder /no does not exist",
     ]
 

@@ -114,8 +114,6 @@ def test_a_variable_without_effect_is_reported_with_the_right_name():
     ]
     (line,) = variables_without_effect(["RAFT_EXPORTER_XYZ"])
     assert line == "RAFT_EXPORTER_XYZ has no effect: 'run --help' lists the flags"
-    (line,) = variables_without_effect(["RAFT_EXPORTER_RUN_ADVERTISE"])
-    assert "set 'reports.url' or 'reports.sidecars'" in line
 
 
 def test_variables_of_other_commands_and_of_kubernetes_are_not_reported():

@@ -1,4 +1,4 @@
-"""What all commands have in common: help, imports, wrong usage, and options of earlier versions."""
+"""What all commands have in common: help, imports, and wrong usage."""
 
 import json
 import re
@@ -137,19 +137,17 @@ def test_wrong_usage_is_an_error_and_sends_no_request(line, requests_mock):
     assert WRONG_USAGE[line] in result.stderr.splitlines()[-1]
 
 
-def test_an_earlier_option_has_no_effect_and_is_not_documented():
-    result = run("run", "--advertise", "http://a:1", "--config", "/no/file")
-    assert result.stderr.startswith("raft-exporter: --advertise has no effect: ")
-    assert "--advertise" not in printed("run", "--help")
-
-
-def test_a_database_without_evidence_is_not_read(tmp_path):
-    result = run(*REHEARSE, "--store", tmp_path / "db")
-    assert (result.exit_code, result.stdout) == (0, printed(*REHEARSE))
-    assert result.stderr.startswith("raft-exporter: --store has no effect: ")
+def test_a_database_without_evidence_is_an_error(tmp_path):
+    result = run("rehearse", "--store", tmp_path / "db")
+    assert (result.exit_code, result.stdout) == (1, "")
+    assert f"{tmp_path}/db: expected a database with evidence" in result.stderr
     assert not (tmp_path / "db").exists()
 
 
-@pytest.mark.parametrize("variable", ["RAFT_EXPORTER_REHEARSE_JSON", "RAFT_EXPORTER_REHEARSE_AS_JSON"])
-def test_renamed_variables_work(variable):
-    assert json.loads(printed(*REHEARSE, **{variable: "1"}))["evidence"]["records"] > 20
+def test_rehearse_reads_only_one_source(tmp_path):
+    result = run(*REHEARSE, "--store", tmp_path / "db")
+    assert (result.exit_code, "expected --file or --store, not both" in result.stderr) == (2, True)
+
+
+def test_the_variable_of_the_json_option_is_named_like_the_option():
+    assert json.loads(printed(*REHEARSE, RAFT_EXPORTER_REHEARSE_JSON="1"))["evidence"]["records"] > 20

@@ -50,7 +50,7 @@ def test_a_port_in_use_is_a_one_line_error(tmp_path):
 
 def test_an_empty_file_does_not_replace_the_running_configuration(tmp_path):
     path = tmp_path / "c.yml"
-    text = f"web: {{socket: {tmp_path}/commands}}\npolicy: {{dwell: 2}}\n"
+    text = f"web: {{socket: {tmp_path}/commands}}\npolicy: {{rise_span: 2}}\n"
     path.write_text(text)
     with running(path) as (process, log):
         assert next(line for line in log if line["msg"] == "serving")
@@ -66,15 +66,10 @@ def test_an_empty_file_does_not_replace_the_running_configuration(tmp_path):
             assert line.get("error", f"{path}: expected keys as before").startswith(f"{path}: expected keys")
 
 
-def test_settings_without_effect_are_logged_at_the_start(tmp_path):
+def test_a_variable_without_effect_is_logged_at_the_start(tmp_path):
     path = tmp_path / "c.yml"
-    path.write_text(f"web: {{socket: {tmp_path}/commands}}\nstore: {{evidence_rows: 500000}}\n")
-    variables = {"RAFT_EXPORTER_NODE": "http://127.0.0.1:8500"}
-    with running(path, "--advertise", "http://10.0.0.1:9641", **variables) as (process, log):
-        assert process.stderr.readline().startswith("raft-exporter: --advertise has no effect: set ")
-        lines = [next(log) for _ in range(2)]
-    assert {(line["level"], line["msg"]) for line in lines} == {("warning", "setting without effect")}
-    assert [line["setting"] for line in lines] == [
-        "RAFT_EXPORTER_NODE has no effect: did you mean RAFT_EXPORTER_RUN_NODE?",
-        f"{path}: store.evidence_rows has no effect: evidence stays in memory for 15 minutes",
-    ]
+    path.write_text(f"web: {{socket: {tmp_path}/commands}}\n")
+    with running(path, RAFT_EXPORTER_NODE="http://127.0.0.1:8500") as (_, log):
+        line = next(log)
+    assert (line["level"], line["msg"]) == ("warning", "setting without effect")
+    assert line["setting"] == "RAFT_EXPORTER_NODE has no effect: did you mean RAFT_EXPORTER_RUN_NODE?"

@@ -68,8 +68,7 @@ def test_every_configured_time_is_in_seconds_with_the_derived_ones():
         "no_leader_after": 5.5,
         "leader_stalled_after": 3.5,
     }
-    released = {"dwell": 1.0, "penalty_half_life": 300.0, "rise_span_max": 60.0}
-    assert Thresholds.of(None).thresholds() == asdict(Policy()) | derived | released
+    assert Thresholds.of(None).thresholds() == asdict(Policy()) | derived
 
 
 def test_a_longer_heartbeat_timeout_changes_only_the_election_thresholds():

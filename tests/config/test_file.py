@@ -261,23 +261,6 @@ def test_an_id_is_the_text_as_written(text, any_loader):
     assert (found.node.id, found.cluster.name) == (text, text)
 
 
-def test_keys_of_earlier_versions_have_no_effect_and_cause_a_warning():
-    text = (
-        "policy: {rise_span_max: 60, rise_span: 2, dwell: 2}\nreports: {advertise: 'http://a:1'}\n"
-        "store: {evidence_rows: 500000, evidence_age: 24h}"
-    )
-    warnings: list[str] = []
-    assert config.parse(text, "f.yaml", warnings.append) == Config(policy=Policy(rise_span=2.0))
-    assert warnings == [
-        "f.yaml: policy.rise_span_max has no effect: 'policy.rise_span' has a fixed length",
-        "f.yaml: policy.dwell has no effect: 'policy.suspect_after' decides",
-        "f.yaml: reports.advertise has no effect: "
-        "set 'reports.url' or 'reports.sidecars' at the other sidecars",
-        "f.yaml: store.evidence_rows has no effect: evidence stays in memory for 15 minutes",
-        "f.yaml: store.evidence_age has no effect: evidence stays in memory for 15 minutes",
-    ]
-
-
 def test_all_errors_are_reported_at_once():
     text = """
 node: {id: n1, raft: "x:9", heartbeat_timeout: soon}
