@@ -45,14 +45,11 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_cluster_witness",
     "raft_cluster_peer",
     "raft_cluster_wait_seconds",
-    "raft_cluster_veto",
     "raft_cluster_share",
     "raft_cluster_members",
     "raft_cluster_quorum",
     "raft_cluster_voters_online",
     "raft_cluster_failure_tolerance",
-    "raft_cluster_check_active",
-    "raft_cluster_check_cause",
     "raft_cluster_writes_possible",
     "raft_peer_info",
     "raft_peer_name",
@@ -118,14 +115,7 @@ _FOR_RULES: Final = (
     metrics.PEER,
     metrics.LEADER_TERM,
     metrics.SHARE,
-)
-_FOR_EARLIER_RULES: Final = (
-    metrics.VETO,
-    metrics.HEALTH_CHECK_ACTIVE,
-    metrics.HEALTH_CHECK_CAUSE,
     metrics.PEER_NAME,
-    metrics.PEER_OVERRIDE_END,
-    metrics.HTTPS,
 )
 
 
@@ -142,7 +132,7 @@ def markdown() -> str:
         "",
         "## Queries",
         "",
-        '<a id="five-queries"></a>Each sidecar exports its own view, so aggregate by `cluster`.',
+        "Each sidecar exports its own view, so aggregate by `cluster`.",
         "In an alert, add `for: 1m` to ignore restarts and elections.",
         "",
         "```promql",
@@ -174,7 +164,7 @@ def markdown() -> str:
         "  matching field in your description.",
         "- `/metrics?series=small` returns [fewer series](fleet.md#the-small-set).",
         "",
-        *_tables(metric for metric in metrics.METRICS if metric not in (*_FOR_RULES, *_FOR_EARLIER_RULES)),
+        *_tables(metric for metric in metrics.METRICS if metric not in _FOR_RULES),
         "## Process metrics",
         "",
         "These are the standard ones of Prometheus' Python client. `process_*` needs `/proc`.",
@@ -185,7 +175,7 @@ def markdown() -> str:
         "",
         "## For the shipped rules",
         "",
-        '<a id="for-earlier-releases"></a>The shipped rules and dashboards also read',
+        "The shipped rules and dashboards also read",
         "[further metrics](development/rule-metrics.md). Your own queries do not need them.",
     ]
     return "\n".join(lines) + "\n"
@@ -200,11 +190,6 @@ def for_rules() -> str:
         "`make generate` writes this reference.",
         "",
         *_tables(_FOR_RULES),
-        "## For earlier releases",
-        "",
-        "The rules and recorded series of earlier releases read these.",
-        "",
-        *_tables(_FOR_EARLIER_RULES),
     ]
     return "\n".join(lines)
 

@@ -28,7 +28,6 @@ vault: &vault
     Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with vault operator raft
     snapshot restore -force. You need the unseal keys or the seal of the old cluster.
   non_voter_setting: retry_join_as_non_voter from its configuration
-  released_steps: {refused: refused_with_seal, snapshot_loop: snapshot_loop_vault}
   when:
     <<: &seals
       unseal_keys:
@@ -44,7 +43,6 @@ vault: &vault
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
         unseal_too: Check that the seal is reachable, then restart those that are sealed.
         after_start: Auto-unseal needs the seal, so check that it is reachable.
-        released_steps: {sealed: auto_unseal, snapshot_loop: snapshot_loop_vault}
     "1.19":
       trailing_logs: Raise trailing_logs in the leader's Raft storage, and send the leader SIGHUP.
 
@@ -78,7 +76,6 @@ consul:
   id_file: the file node-id in its data_dir
   restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
   non_voter_setting: read_replica from its configuration
-  released_steps: {snapshot_loop: snapshot_loop_consul}
 
 nomad:
   command: nomad agent
@@ -97,7 +94,6 @@ nomad:
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
   restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
   non_voter_setting: non_voting_server from its configuration
-  released_steps: {snapshot_loop: snapshot_loop_nomad}
 
 rqlite:
   command: rqlited
@@ -107,7 +103,6 @@ rqlite:
   trailing_logs: "Reduce the write load until {they} {has} caught up. Then raise -raft-snap on all nodes: it takes effect at their next restart."
   peers_file: raft/peers.json in its data directory
   non_voter_setting: the flag -raft-non-voter
-  released_steps: {snapshot_loop: snapshot_loop_rqlite}
 
 dkron:
   command: dkron agent

@@ -16,7 +16,6 @@ from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.alerts.effect import EFFECT_NUMBERS
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
@@ -24,10 +23,9 @@ from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views import metrics
 from raft_exporter.views.cluster_view import NodeView, node_view
-from raft_exporter.views.earlier_series import NEVER_REJECTED
 from raft_exporter.views.member_metrics import MemberMetrics, one_of
 from raft_exporter.views.metrics import Metric
-from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts
+from raft_exporter.views.problem_labels import EndedSeries
 from raft_exporter.views.process_metrics import process_metrics
 from raft_exporter.views.text_format import Buckets, Family, Sample, render
 from raft_exporter.views.verdict_metrics import VerdictMetrics
@@ -38,12 +36,7 @@ CONTENT_KIND: Final = "raft"
 _FEW_WRITE_BOUNDS: Final = (0.005, 0.01, 0.025, 0.1, 0.5, 2.5)
 """The bucket bounds of the write probe's histogram in the small set of series (``?series=small``)."""
 
-_WHILE_ACTIVE: Final = {
-    metrics.HEALTH_CHECK_ACTIVE.name,
-    metrics.PEER_LINK.name,
-    metrics.PEER_OVERRIDE_ACTIVE.name,
-    metrics.PEER_OVERRIDE_END.name,
-}
+_WHILE_ACTIVE: Final = {metrics.PEER_LINK.name, metrics.PEER_OVERRIDE_ACTIVE.name}
 """The metrics whose series exist only while there is something to report."""
 _WHILE_ACTIVE_IF_SMALL: Final = _WHILE_ACTIVE | {
     metrics.HEALTH_CHECK.name,
@@ -82,7 +75,6 @@ class Exposition:
         self._write_probe = write_probe
         self._p99 = p99
         self._ended = {name: EndedSeries() for name in _WHILE_ACTIVE_IF_SMALL}
-        self._texts = SteadyTexts(state)
         self._state = state
         self._now = now
         self._perf = perf
@@ -134,7 +126,7 @@ class Exposition:
         members = self._member_metrics.collect(verdict, now, self._wall(), small=small)
         for metric, samples in chain(cluster, self._writes(small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
-        yield from self._exporter(small, url.startswith("https:"))
+        yield from self._exporter()
         yield _internal_errors(url)
         yield metrics.SCRAPE_DURATION, _one(self._perf() - started)
 
@@ -217,12 +209,8 @@ class Exposition:
             for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
-        # Even the small set of series (``?series=small``) needs the 0 of node_isolated: the rules of earlier
-        # releases use that series to detect a lost quorum.
-        zeros = {(NODE_ISOLATED.name, own): 0} if small else _inactive_checks(own, tuple(state.members))
+        zeros = {} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
-        yield metrics.HEALTH_CHECK_ACTIVE, ones.items()
-        yield metrics.HEALTH_CHECK_CAUSE, self._texts.causes(problems, self._health.sidecar, now)
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
         yield metrics.WRITES, _one(False if writes.are_suspected_blocked else writes.work)
         yield metrics.EFFECT, _one(EFFECT_NUMBERS.get(self._health.effect))
@@ -237,12 +225,11 @@ class Exposition:
         record = self._health.writes
         yield metrics.WRITES_BLOCKED, _one(round(record.blocked_seconds, 1)) if record.is_measuring else []
 
-    def _exporter(self, small: bool, https: bool) -> Iterator[Family]:
+    def _exporter(self) -> Iterator[Family]:
         inputs = self._state.inputs
         thresholds = self._state.thresholds.thresholds()
         yield metrics.THRESHOLD, [((name,), value) for name, value in thresholds.items()]
         yield metrics.BUILD_INFO, [((__version__, platform.python_version()), 1)]
-        yield metrics.HTTPS, _one(https)
         reloads = self._reloads()
         yield metrics.RELOAD_SUCCESSFUL, _one(reloads.successful)
         yield metrics.RELOAD_SUCCESS_TIMESTAMP, _one(reloads.succeeded_at)
@@ -250,8 +237,7 @@ class Exposition:
         yield metrics.OBSERVATIONS, [((kind,), inputs.observations[kind]) for kind in ObservationKind]
         yield metrics.OBSERVATIONS_DROPPED, _one(inputs.dropped)
         yield metrics.API_REQUESTS, _one(inputs.requests)
-        rejected = inputs.rejected if small else NEVER_REJECTED | dict(inputs.rejected)
-        yield metrics.REJECTED, list(rejected.items())
+        yield metrics.REJECTED, list(inputs.rejected.items())
         yield metrics.EVENT_LOOP_LAG, _one(self._lag())
         yield metrics.LOG_MESSAGES, [((level,), count) for level, count in OUTPUT.written.items()]
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)

@@ -12,7 +12,7 @@ from raft_exporter.cluster.evidence import Outcome, ProbeKind, Role
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.links import LinkState, observed_links
 from raft_exporter.cluster.member import Member
-from raft_exporter.cluster.override import FORCED, IGNORE, Override
+from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.pipeline import HealthChecks
@@ -119,16 +119,13 @@ def _add_state(rows: _Rows, view: MemberView, *, small: bool) -> None:
 
 
 def _add_override(rows: _Rows, peer: str, override: Override | None, *, small: bool) -> None:
-    forced = override.state if override else ""
-    # The small set of series (``?series=small``) keeps one ``raft_peer_override`` for each member, with a 0
-    # if the member has no override. The alert rules of earlier releases use that 0 to count the lost voters
-    # without an override.
-    rows[metrics.PEER_OVERRIDE] += one_of((forced or IGNORE,) if small else FORCED, forced, peer)
     if override:
-        rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, forced), 1))
-        rows[metrics.PEER_OVERRIDE_END].append(((peer,), override.expires_at))
-    if override or not small:
-        rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at if override else 0))
+        rows[metrics.PEER_OVERRIDE] += one_of((override.state,) if small else FORCED, override.state, peer)
+        rows[metrics.PEER_OVERRIDE_ACTIVE].append(((peer, override.state), 1))
+        rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), override.expires_at))
+    elif not small:
+        rows[metrics.PEER_OVERRIDE] += one_of(FORCED, "", peer)
+        rows[metrics.PEER_OVERRIDE_EXPIRY].append(((peer,), 0))
 
 
 def _add_counters(rows: _Rows, member: Member, *, small: bool, led_lately: bool) -> None:

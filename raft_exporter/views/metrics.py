@@ -233,11 +233,6 @@ REPAIR: Final = Metric(
     "Exists for about five minutes after the sidecars have seen a problem end. 1: writes worked then. "
     "2: a voter could also fail. The rules then ignore the last samples of a silent sidecar.",
 )
-VETO: Final = Metric(
-    "raft_cluster_veto",
-    _G,
-    "The value of raft_cluster_witness. Only the rules of version 0.3.0 read it.",
-)
 SHARE: Final = Metric(
     "raft_cluster_share",
     _G,
@@ -281,23 +276,6 @@ HEALTH_CHECK: Final = Metric(
     "Whether the health check is active at this sidecar, and not muted. peer is the member that it is about, "
     "or empty.",
     ("check", "peer"),
-)
-# This metric's name begins with raft_cluster_, so that it passes the metric filters that earlier releases
-# recommend.
-HEALTH_CHECK_ACTIVE: Final = Metric(
-    "raft_cluster_check_active",
-    _G,
-    "1 for each active health check that is not muted. After it ends, 0 for five minutes, and then no "
-    "series. With many clusters, a query reads it faster than raft_health_check.",
-    ("check", "peer"),
-)
-HEALTH_CHECK_CAUSE: Final = Metric(
-    "raft_cluster_check_cause",
-    _G,
-    "1 for each active health check of which the sidecar knows details. cause is a text for notifications, "
-    "whose numbers are up to ten minutes old, and step chooses their first step. Both can change in any "
-    "version.",
-    ("check", "peer", "cause", "step"),
 )
 HEALTH_CHECK_SINCE: Final = Metric(
     "raft_health_check_since_timestamp_seconds",
@@ -489,30 +467,15 @@ PEER_OVERRIDE_EXPIRY: Final = Metric(
     "Unix time at which the member's override expires. 0 without an override.",
     ("peer",),
 )
-PEER_OVERRIDE_END: Final = Metric(
-    "raft_peer_override_end_timestamp_seconds",
-    _G,
-    "Unix time at which the active override expires. After it ends, 0 for five minutes, and then no series.",
-    ("peer",),
-)
 
 THRESHOLD: Final = Metric(
-    "raft_exporter_threshold_seconds",
-    _G,
-    "Thresholds of the failure detector. The thresholds dwell, penalty_half_life and rise_span_max have no "
-    "effect, and are exported only for compatibility.",
-    ("threshold",),
+    "raft_exporter_threshold_seconds", _G, "Thresholds of the failure detector.", ("threshold",)
 )
 BUILD_INFO: Final = Metric(
     "raft_exporter_build_info",
     _G,
     "1, with the versions of the sidecar and of Python.",
     ("version", "python_version"),
-)
-HTTPS: Final = Metric(
-    "raft_exporter_https",
-    _G,
-    "Whether this scrape used TLS. The links in notifications have the same scheme.",
 )
 RELOAD_SUCCESSFUL: Final = Metric(
     "raft_exporter_config_last_reload_successful",

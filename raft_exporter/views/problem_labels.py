@@ -11,11 +11,8 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.alerts.notifications import what_is_wrong
 from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
 from raft_exporter.health.checks.check import Key
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
@@ -44,11 +41,6 @@ class SteadyTexts:
     def __init__(self, state: ClusterState) -> None:
         self._state = state
         self._shown: dict[tuple[Key, str], tuple[str, float]] = {}
-        self._causes: dict[tuple[object, ...], str] = {}
-        """A cache with the text of each cause from the last scrape.
-
-        Building these texts again would take a fifth of the CPU time of a scrape.
-        """
 
     def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
         """Return the problems' ``texts``, shortened to fit into label values.
@@ -65,29 +57,6 @@ class SteadyTexts:
             shown, at = before.get(form, ("", NEVER))
             self._shown[form] = (shown, at) if now - at < _STEADY else (short(text), now)
         return {key: text for (key, _), (text, _) in self._shown.items()}
-
-    def causes(self, problems: Iterable[Problem], sidecar: SidecarStatus, now: float) -> list[Sample]:
-        """Return a sample of ``raft_cluster_check_cause`` for each problem with a cause or with details."""
-        details, steps = {}, {}
-        worded, self._causes = self._causes, {}
-        for problem in problems:
-            form = (
-                problem.key,
-                problem.cause,
-                problem.specific_summary,
-                *map(self._state.name_of, problem.members),
-            )
-            if form not in worded:
-                about = TemplateContext.of(self._state.members, self._state.name_of, sidecar, problem.members)
-                worded[form] = what_is_wrong(problem, about).cause
-            cause = self._causes[form] = worded[form]
-            if (text := " ".join(f"{cause} {problem.detail}".split())) or problem.cause:
-                step = problem.cause.name if problem.cause else ""
-                details[problem.key], steps[problem.key] = (
-                    text,
-                    sidecar.profile.released_steps.get(step, step),
-                )
-        return [((*key, text, steps[key]), 1) for key, text in self.of(details, now).items()]
 
 
 class EndedSeries:

@@ -72,7 +72,6 @@ class VerdictMetrics:
         )
         repair = self._health.repairs.recent(now)
         yield metrics.REPAIR, [((), int(repair))] if repair else []
-        yield metrics.VETO, [((), int(witness))]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield metrics.ALONE, self._alone(now)
 

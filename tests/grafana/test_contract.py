@@ -25,17 +25,12 @@ ON_NO_PANEL = {
     "raft_peer_state",  # the panels show the detected state
     "raft_peer_override",  # the panels show when it expires
     "raft_peer_override_active",
-    "raft_peer_override_end_timestamp_seconds",
-    "raft_cluster_check_active",
-    "raft_cluster_check_cause",  # raft_cluster_alert has the cause in its text
     "raft_peer_abandoned",  # and the step for such a member
     "raft_node_cluster_info",  # it is for queries that compare clusters
     "raft_cluster_share",  # these four are for the alert rules
     "raft_cluster_alone",
     "raft_cluster_repair",
     "raft_cluster_leader_term",
-    "raft_cluster_veto",
-    "raft_exporter_https",
     "raft_exporter_certificate_expiry_timestamp_seconds",  # its ticket is in the list of problems
     "raft_exporter_api_requests_total",  # it is for a comparison with the limits of the server
     "raft_peer_transitions_total",  # it draws the marks of the state changes

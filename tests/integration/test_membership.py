@@ -17,7 +17,6 @@ PEER_METRICS = {metric.name for metric in METRICS if metric.name.startswith("raf
     "raft_peer_link_state",
     "raft_peer_name",
     "raft_peer_override_active",
-    "raft_peer_override_end_timestamp_seconds",
 }
 """The metrics that every sidecar has for every member."""
 

@@ -10,7 +10,6 @@ import sys
 import time
 from collections.abc import Callable
 from pathlib import Path
-from types import SimpleNamespace
 from typing import Final
 
 import pytest
@@ -48,13 +47,7 @@ from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
-from raft_exporter.views.metrics import (
-    HEALTH_CHECK,
-    HEALTH_CHECK_ACTIVE,
-    HEALTH_CHECK_CAUSE,
-    METRICS,
-    MetricType,
-)
+from raft_exporter.views.metrics import HEALTH_CHECK, METRICS, MetricType
 from tests.health.sidecars import Sidecars
 from tests.views.states import empty
 
@@ -250,7 +243,7 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
         Problem(check=QUORUM_AT_RISK, since=NOW - 9),
     ]
 
-    def checks(small=True, metric=HEALTH_CHECK) -> dict[tuple[str, str], bool]:
+    def checks(small=True) -> dict[tuple[str, str], bool]:
         families = Exposition(
             table,
             now=lambda: NOW,
@@ -260,13 +253,11 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
             store_errors=lambda: 0,
             health=with_active(lambda: active),
         ).collect(small=small)
-        return {(check, peer): bool(value) for (check, peer), value in dict(families)[metric]}
+        return {(check, peer): bool(value) for (check, peer), value in dict(families)[HEALTH_CHECK]}
 
-    isolated = {("node_isolated", "n1"): False}
-    assert checks() == {("peer_offline", "n3"): True, ("quorum_at_risk", ""): True} | isolated
+    assert checks() == {("peer_offline", "n3"): True, ("quorum_at_risk", ""): True}
     table.overrides = {"n3": Override(0.0, "n1", IGNORE, WALL + 9, "ann", "planned work", "n3")}
-    assert checks() == {("quorum_at_risk", ""): True} | isolated
-    assert checks(small=False, metric=HEALTH_CHECK_ACTIVE) == {("quorum_at_risk", ""): True}
+    assert checks() == {("quorum_at_risk", ""): True}
     every = checks(small=False)
     assert {check for check, _ in every} == {check.name for check in CHECKS}
     assert [key for key, value in every.items() if value] == [("quorum_at_risk", "")]
@@ -276,38 +267,6 @@ def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
         ("peer_offline", "n2"),
         ("peer_offline", "n3"),
     }
-
-
-def test_a_cause_has_the_details_and_is_no_new_series_for_each_number() -> None:
-    active, clock = [], SimpleNamespace(now=NOW)
-    exposition = Exposition(
-        watched(),
-        now=lambda: clock.now,
-        perf=time.perf_counter,
-        wall=lambda: WALL,
-        lag=lambda: 0.0,
-        store_errors=lambda: 0,
-        health=with_active(lambda: active),
-    )
-
-    def causes(detail: str, later: float = 1.0) -> list[str]:
-        active[:] = [Problem(check=PEER_OFFLINE, peer="n3", members=["n3"], detail=detail)]
-        clock.now += later
-        return [labels[2] for labels, _ in dict(exposition.collect())[HEALTH_CHECK_CAUSE]]
-
-    assert causes("") == []
-    assert causes("n3 lacks 5 entries.") == ["n3 lacks 5 entries."]
-    assert causes("n3 lacks 80 entries.", later=599) == ["n3 lacks 5 entries."]
-    assert causes("n3 lacks 90 entries.") == ["n3 lacks 90 entries."]
-    assert causes("n3 is offline: it is sealed.") == ["n3 is offline: it is sealed."]
-    for text in (
-        "Lost: vault-{}.",
-        "Lost: n{}, n4.",
-        "The others use 10.0.0.{}:8201.",
-        "Lost: {}.b.example.",
-    ):
-        assert [causes(text.format(number)) for number in (2, 1)] == [[text.format(2)], [text.format(1)]]
-    assert causes("x" * 500) == ["x" * 197 + "..."]
 
 
 def test_peer_metrics() -> None:
@@ -408,15 +367,12 @@ def test_unknown_values_are_nan() -> None:
 
 
 ONLY_WHEN_USED: Final = {
-    "raft_cluster_check_cause",
     "raft_peer_abandoned",
     "raft_peer_not_counted",
     "raft_peer_autopilot_healthy",
     "raft_peer_name",
-    "raft_cluster_check_active",
     "raft_health_check_since_timestamp_seconds",
     "raft_peer_override_active",
-    "raft_peer_override_end_timestamp_seconds",
 }
 
 
@@ -469,8 +425,11 @@ def test_in_the_small_set_the_histograms_of_heartbeats_end_five_minutes_after_th
     assert counts() == ["4"]
 
 
-@pytest.mark.parametrize(("small", "name"), [(True, "expiry"), (True, "end"), (False, "end")])
-def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back(small, name):
+@pytest.mark.parametrize(
+    ("small", "name", "value"),
+    [(True, "_expiry_timestamp_seconds", 900), (True, "", 1), (True, "_active", 1), (False, "_active", 1)],
+)
+def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back(small, name, value):
     table, times = empty(), iter([1.0, 300.0, 301.0])
     table.take(Configuration(SERVERS), 0.0)
     exposition = Exposition(
@@ -479,10 +438,10 @@ def test_a_series_that_ends_is_0_for_as_long_as_prometheus_looks_back(small, nam
 
     def values():
         found = {metric.name: samples for metric, samples in exposition.collect(small=small)}
-        return [value for _, value in found[f"raft_peer_override_{name}_timestamp_seconds"]]
+        return [value for _, value in found[f"raft_peer_override{name}"]]
 
     table.overrides["n2"] = Override(0.0, "n1", "ignore", 900.0, "ann", "disk swap", "n2")
-    assert values() == [900]
+    assert values() == [value]
     table.overrides.clear()
     assert [values(), values()] == [[0], []]
 

@@ -147,6 +147,26 @@ def test_each_first_step_fits_into_two_labels_with_room_for_an_address(check):
         )
 
 
+def test_a_text_starts_no_new_series_for_each_number():
+    texts, key = SteadyTexts(Sidecars()["n1"].table), ("peer_offline", "n3")
+
+    def shown(text, at=700.0):
+        return texts.of({key: text}, at)[key]
+
+    assert shown("n3 lacks 5 entries.", at=0.0) == "n3 lacks 5 entries."
+    assert shown("n3 lacks 80 entries.", at=599.0) == "n3 lacks 5 entries."
+    assert shown("n3 lacks 90 entries.", at=600.0) == "n3 lacks 90 entries."
+    assert shown("n3 is offline: it is sealed.") == "n3 is offline: it is sealed."
+    for text in (
+        "Lost: vault-{}.",
+        "Lost: n{}, n4.",
+        "The others use 10.0.0.{}:8201.",
+        "Lost: {}.b.example.",
+    ):
+        assert [shown(text.format(number)) for number in (2, 1)] == [text.format(2), text.format(1)]
+    assert shown("x" * 500) == "x" * 197 + "..."
+
+
 def test_a_name_that_is_a_number_is_no_figure():
     texts = SteadyTexts(Story(N1, Server("2", "b:1"), Server("3", "c:1")).table)
     for text in ("Lost: 2.", "Lost: 3."):

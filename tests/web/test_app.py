@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import gzip
 import re
-import ssl
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 
 import msgspec
 import pytest
-import trustme
 from aiohttp import ClientSession, web
 from aiohttp.test_utils import TestServer
 from prometheus_client.openmetrics.parser import text_string_to_metric_families
@@ -82,19 +80,6 @@ async def test_healthy_and_ready_mean_different_things() -> None:
         assert (waiting.status, await waiting.json()) == (503, {"error": "waiting for the first evidence"})
         sidecar.ready = True
         assert (await session.get(f"{url}/-/ready")).status == 200
-
-
-@pytest.mark.parametrize("https", [0, 1])
-async def test_a_scrape_shows_whether_it_used_tls(https: int) -> None:
-    authority, trusting = trustme.CA(), ssl.create_default_context()
-    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH)
-    authority.issue_cert("127.0.0.1").configure_cert(context)
-    authority.configure_trust(trusting)
-    server = TestServer(Application().app)
-    await server.start_server(ssl=context if https else None)
-    async with server, ClientSession() as session:
-        answer = await session.get(server.make_url("/metrics"), ssl=trusting)
-        assert f"\nraft_exporter_https {https}" in await answer.text()
 
 
 @pytest.mark.parametrize(

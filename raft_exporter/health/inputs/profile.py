@@ -86,11 +86,6 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
 
     For example, a server in a pod needs other commands than one on a host.
     """
-    released_steps: Mapping[str, str] = {}
-    """The names by which the alert rules of version 0.2.0 know some causes, by the cause's own name.
-
-    ``raft_cluster_check_cause`` exports the mapped name. A cause without an entry keeps its own name.
-    """
 
     @property
     def unseal_command(self) -> str:
