@@ -19,7 +19,6 @@ RUN if command -v apt-get; then \
 COPY pyproject.toml DESCRIPTION.md LICENSE ./
 COPY raft_exporter raft_exporter
 COPY rules/*.yml rules/
-COPY rules/optional rules/optional/
 COPY docs/*.md docs/
 COPY deploy/alertmanager deploy/alertmanager
 COPY deploy/examples deploy/examples

@@ -44,9 +44,7 @@ def build() -> Dashboard:
 
 def _effect() -> Built:
     return panels.number(
-        Words(
-            "Effect", "What the problems mean for the cluster. Needs sidecars of version 0.6.0.", _NO_SIDECAR
-        ),
+        Words("Effect", "What the problems mean for the cluster.", _NO_SIDECAR),
         Size(5, 3),
         f"min({promql.EFFECT}) or vector({states.UNKNOWN_WRITES})",
         mappings=states.effects(),

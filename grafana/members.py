@@ -104,8 +104,7 @@ def links() -> Built:
         Words(
             "Connectivity",
             "Whether each sidecar (row) itself reaches the Raft port of each member (column). One row fails: "
-            "that host can't connect. One column fails: that member is down, or its port is blocked. A "
-            "sidecar up to version 0.8.0 also counts the leader's heartbeats as a connection to the leader.",
+            "that host can't connect. One column fails: that member is down, or its port is blocked.",
             _NO_SIDECAR,
         ),
         Size(24, tables.HEIGHT),

@@ -15,14 +15,11 @@ from grafana.promql import ANSWERING, KNOWN, SINCE, WITNESS, alerts, copied, lab
 from grafana.tables import Column
 from raft_exporter.cli.site_dashboards import RUNBOOK_LINK
 from raft_exporter.health.alerts.prometheus_series import LAST_STEP
-from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Severity
 
 _SIDECAR_DOWN: Final = "RaftExporterDown"
 OF_PROMETHEUS: Final = (
     _SIDECAR_DOWN,
     "RaftExporterInternalError",
-    "RaftExporterOutdated",
     "RaftNoReporters",
     "RaftOverrideTooOld",
     "RaftQuorumUnknown",
@@ -46,20 +43,15 @@ _SEVERITIES: Final = {
 
 
 def _classified(rows: str) -> str:
-    """Add ``member``, ``severity`` and ``runbook`` to problems. Earlier releases lack some labels."""
-    critical = "|".join(check.name for check in CHECKS if check.severity is Severity.CRITICAL)
-    rows = copied(copied(rows, "raft_peer", "member"), "raft_member", "member")
-    rows = label(rows, "severity", "warning")
-    rows = f'label_replace({rows}, "severity", "critical", "raft_check", "{critical}")'
-    rows = copied(rows, "raft_severity", "severity")
-    return copied(label(rows, "runbook", _ALL_ALERTS), "raft_section", "runbook")
+    """Add ``member``, ``severity`` and ``runbook`` to series of ``raft_cluster_alert``."""
+    rows = copied(copied(rows, "raft_member", "member"), "raft_severity", "severity")
+    return copied(rows, "raft_section", "runbook")
 
 
 def _of_verdict() -> str:
     main = promql.problems('raft_part_of=""')
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {main})")
-    rows = copied(f'label_join({rows}, "problem", " ", "raft_check", "member")', "raft_text", "problem")
-    rows = copied(rows, "raft_title", "problem")  # older sidecars have only the text
+    rows = copied(rows, "raft_title", "problem")
     rows = f'label_replace({rows}, "ended", "Ended: ", "raft_step", "{LAST_STEP}")'
     # One column: Grafana measures only one wrapped cell of a row, and cuts off the others.
     rows = f'label_join({rows}, "step", " ", "raft_step", "raft_more")'

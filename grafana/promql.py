@@ -1,6 +1,6 @@
 """PromQL expressions that several panels share.
 
-The sidecars agree on a verdict, and the queries only select it. They need no recording rules. No query may
+The sidecars agree on a verdict, and the queries only select it. No query may
 have more than 1,500 characters, which is room for about eight selectors.
 """
 
@@ -293,13 +293,12 @@ LOG_LAG: Final = (
 
 
 def _links() -> str:
-    # A link that works has no series. Sidecars up to version 0.8.0 never have one, so their link counts as
-    # silent after 5 s without contact.
+    # A link that works has no series. Each member has a time of silence, and even NaN ^ 0 is 1.
     silence = of("raft_peer_silence_seconds", where("source", "any"))
-    by_contact = f"{LINK_NUMBERS['connected']} + ({silence} > bool 5)"
+    working = f"{LINK_NUMBERS['connected']} * {silence} ^ 0"
     numbers = {word: number for word, number in LINK_NUMBERS.items() if word != "connected"}
     not_working = _numbered("raft_peer_link_state", "state", numbers)
-    return f"({not_working} or on (cluster, job, instance, peer) {by_contact})"
+    return f"({not_working} or on (cluster, job, instance, peer) {working})"
 
 
 LINKS: Final = _links()

@@ -18,7 +18,6 @@ class Guide(NamedTuple):
     checkout: Path
     scrape_interval: int
     series: str
-    alerts_only: bool
 
     @classmethod
     def of(cls, checkout: Path) -> Guide:
@@ -27,12 +26,12 @@ class Guide(NamedTuple):
         (job,) = yaml.safe_load(re.findall(r"^scrape_configs:\n((?: .*\n)+)", text, re.MULTILINE)[0])
         (series,) = job.get("params", {}).get("series", ["all"])
         interval = round(parse_duration(job["scrape_interval"]))
-        return cls(checkout, interval, series, "raft-exporter rules --alerts-only" in text)
+        return cls(checkout, interval, series)
 
     @property
     def rule_files(self) -> list[Path]:
         """The files that its command ``rules`` writes."""
-        return sorted((self.checkout / "rules").glob(ALERT_FILE if self.alerts_only else "*.yml"))
+        return [self.checkout / "rules" / ALERT_FILE]
 
 
 GUIDE: Final = Guide.of(Path(__file__).resolve().parents[1])

@@ -36,7 +36,7 @@ ADDED_LABEL: Final = {"ruler": "a"}
 
 
 def with_added_label(text: str) -> str:
-    """Return a rule file that adds a label to each recorded series and alert, as vmalert or Thanos can."""
+    """Return a rule file that adds a label to each alert, as vmalert or Thanos can."""
     document = yaml.safe_load(text)
     for rule in (rule for group in document["groups"] for rule in group["rules"]):
         rule["labels"] = rule.get("labels", {}) | ADDED_LABEL

@@ -218,7 +218,7 @@ def _link(path: str) -> str:
 
 
 def _usual_title(check: HealthCheck) -> str:
-    """Return the title as a template, for an older sidecar, or while no sidecar answers."""
+    """Return the title as a template, for an alert that still fires while no sidecar answers."""
     before, is_named, after = check.headline.partition("{member}")
     parts = [before and f"`{before}`", is_named and _name(check), after and f"`{after}`"]
     return f"(print {' '.join(filter(None, parts))})" if is_named else parts[0]

@@ -282,25 +282,6 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportermissing{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  - alert: RaftExporterOutdated
-    expr: |
-      group by (cluster, namespace, job, instance) (
-        # A sidecar before version 0.3.0 raises no alerts without the recording rules.
-        (raft_exporter_build_info unless on (cluster, namespace, job, instance) raft_cluster_witness)
-        # Version 0.1.0 raises them late. If the target has a label `version`, ours is `exported_version`.
-        or raft_exporter_build_info{version="0.1.0", exported_version=""}
-        or raft_exporter_build_info{exported_version="0.1.0"}
-      )
-    for: 4m
-    labels:
-      severity: warning
-      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
-    annotations:
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: The sidecar {{$labels.instance}} is outdated. Its alerts come late, or not at all."
-      description: "Upgrade it. Until then, also load raft.rules.yml."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporteroutdated{{end}}"
-      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
-
   - alert: RaftTooManyReporters
     expr: |
       (

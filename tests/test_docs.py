@@ -165,7 +165,7 @@ def test_each_job_for_a_new_user_is_that_of_the_guide() -> None:
     texts.append((ROOT / "deploy/examples/prometheus.yml").read_text())
     jobs = [job for text in texts for job in yaml.safe_load(text)["scrape_configs"]]
     assert {(job["scrape_interval"], *job["params"]["series"]) for job in jobs} == {("15s", "small")}
-    assert GUIDE[1:] == (15, "small", True)
+    assert GUIDE[1:] == (15, "small")
 
 
 def test_the_minimum_of_series_has_all_that_the_alerts_and_the_fleet_dashboard_read() -> None:

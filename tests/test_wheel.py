@@ -14,7 +14,7 @@ from raft_exporter import __version__
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.demo.cluster import Process, until
 from raft_exporter.demo.ports import free_ports
-from raft_exporter.runtime.packaged_files import RULE_FILES
+from raft_exporter.runtime.packaged_files import ALERT_FILE
 
 pytestmark = pytest.mark.lab  # they need the package index
 
@@ -83,7 +83,7 @@ def contents(wheel: Path) -> dict[str, bytes]:
 @pytest.mark.parametrize(
     ("command", "origin", "names"),
     [
-        ("rules", ROOT / "rules", [*map(Path, RULE_FILES)]),
+        ("rules", ROOT / "rules", [Path(ALERT_FILE)]),
         (
             "dashboards",
             GRAFANA,

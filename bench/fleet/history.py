@@ -12,7 +12,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
 from typing import Final, NamedTuple
 
-from bench.fleet.cluster import NODES
 from bench.fleet.dashboard import RANGE
 from bench.fleet.server import Fleet, targets
 
@@ -41,11 +40,9 @@ def write_requests(
     now, series = int(time.time()), list(_series(fleet, size))
     recent = now - shown - _HALF_A_CHUNK
     long_lived = [each for each in series if each.name in aged]
-    recorded = _recorded(size, now)
     for first, last, written in ((now - DAY, recent, long_lived), (recent, now, series)):
         for start in range(first, last, _BATCH):
-            for interval, each in ((scrape, written), *recorded.items()):
-                yield from _requests(each, range(start, min(start + _BATCH, last), interval))
+            yield from _requests(written, range(start, min(start + _BATCH, last), scrape))
 
 
 class _Series(NamedTuple):
@@ -63,23 +60,6 @@ def _series(fleet: Fleet, size: int) -> Iterator[_Series]:
         target = [("cluster", cluster), ("instance", instance), ("job", "raft")]
         for name, pairs, value in _SAMPLE.findall(f"up 1\n{fleet.text(path)}"):
             yield _Series.of(name, [*target, *re.findall(r'(\w+)="([^"]+)"', pairs)], value)
-
-
-def _recorded(size: int, now: int) -> dict[int, list[_Series]]:
-    """Return the recorded series of healthy clusters that a rule reads for hours, by their interval."""
-    clusters = [[("cluster", name)] for name in {cluster for cluster, _, _ in targets(size)}]
-    sidecars = [
-        [("cluster", cluster), ("instance", instance), ("job", "raft"), ("peer", instance.partition(":")[0])]
-        for cluster, instance, _ in targets(size)
-    ]
-    return {
-        10: [_Series.of("cluster:raft_voting_sidecar:count", each, len(NODES)) for each in clusters],
-        60: [
-            *(_Series.of("cluster:raft_expected_sidecar:count", each, len(NODES)) for each in clusters),
-            *(_Series.of("cluster:raft_seen:timestamp", each, now) for each in clusters),
-            *(_Series.of("instance:raft_sidecar:last", each, 1) for each in sidecars),
-        ],
-    }
 
 
 def _requests(series: Sequence[_Series], times: Sequence[int]) -> Iterator[bytes]:

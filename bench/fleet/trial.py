@@ -26,7 +26,6 @@ from lab.programs import find
 from raft_exporter.demo.cluster import Process
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import DemoError
-from raft_exporter.runtime.packaged_files import RULE_FILES
 
 _PATIENCE: Final = 240.0
 """The timeout of the first scrapes in seconds."""
@@ -70,7 +69,7 @@ class Trial:
 
     def __init__(self, guide: Guide, size: int, panels: Mapping[str, Sequence[Query]], pace: Pace) -> None:
         self._guide, self._size, self._panels, self._pace = guide, size, panels, pace
-        self._texts = {name: (guide.checkout / "rules" / name).read_text() for name in RULE_FILES}
+        self._texts = {file.name: file.read_text() for file in guide.rule_files}
         shown = [{"rules": [{"expr": each.expression} for each in panel]} for panel in panels.values()]
         read = map(read_by, (*self._texts.values(), json.dumps({"groups": shown})))
         self._fleet = Fleet(frozenset[str]().union(*read), small=guide.series == "small")
@@ -99,7 +98,7 @@ class Trial:
     async def measure(self) -> Cost:
         """Measure the rules, and then the scraping."""
         prometheus, pace, evaluations = self._prometheus, self._pace, Evaluations()
-        await self._load((each.name for each in self._guide.rule_files), pace.longest_interval)
+        await self._load(self._texts, pace.longest_interval)
         evaluations.take(await prometheus.evaluations())
         with_rules = await self._cores(2 * pace.watch)
         evaluations.take(await prometheus.evaluations())
@@ -124,8 +123,6 @@ class Trial:
         )
 
     async def _samples_read(self) -> dict[str, int]:
-        await self._load(self._texts, max(self._pace.settle // 3, 1))  # so that all recorded series exist
-        await self._wait(self._pace.settle)
         return {
             name: round(await self._prometheus.samples_per_second(text) * DAY / self._size)
             for name, text in self._texts.items()

@@ -121,7 +121,6 @@ services:
     ports: ["127.0.0.1:9090:9090"]
     volumes:
       - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
-      - ../../rules/raft.rules.yml:/etc/prometheus/rules/raft.rules.yml:ro
       - ../../rules/raft.alerts.yml:/etc/prometheus/rules/raft.alerts.yml:ro
       - prometheus:/prometheus
     healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:9090/-/ready"], interval: 10s, timeout: 3s}

@@ -11,7 +11,7 @@ from generators.pictures.incident import STEP, Event, Incident, Series, alert_ro
 from generators.pictures.play import MARGIN, Moments
 from lab.guide import GUIDE
 from raft_exporter.demo.receiver import Notification
-from raft_exporter.runtime.packaged_files import rule_texts
+from raft_exporter.runtime.packaged_files import rules_text
 
 _MEMBERS: Final = ("n1", "n2", "n3")
 _OF_N1: Final = 'instance=~".+[.]1:19641"'
@@ -55,6 +55,6 @@ def incident(prometheus: str, moments: Moments, notifications: Iterable[Notifica
         ),
         tolerance=row("failure tolerance", "", tolerance, since),
         reports=tuple(members),
-        alerts=alert_rows(ask('ALERTS{severity!="info"}'), since, rule_texts().values()),
+        alerts=alert_rows(ask('ALERTS{severity!="info"}'), since, [rules_text()]),
         notices=notices_of([each for each in notifications if each.at >= since], since),
     )

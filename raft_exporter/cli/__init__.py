@@ -22,7 +22,7 @@ _TASKS: Final = {
         "setup": "Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.",
         "run": "Run the sidecar.",
         "check-config": "Check a configuration file.",
-        "rules": "Write the Prometheus alert and recording rules.",
+        "rules": "Write the Prometheus alert rules.",
         "dashboards": "Write the Grafana dashboards.",
         "demo": "Run a demo cluster on this machine.",
     },

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import re
 import textwrap
-from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, get_args
 
@@ -15,26 +13,21 @@ from raft_exporter.cli.kubernetes import check_format, metadata_options, resourc
 from raft_exporter.cli.site_options import Site, checked, site_options
 from raft_exporter.cli.site_rules import RuleEngine, adapted_rules
 from raft_exporter.config.alert_labels import OF_VERDICT, parse_alert_label, parse_link
-from raft_exporter.runtime.packaged_files import (
-    ALERT_FILE,
-    EARLIER_RULE_FILE,
-    RULE_FILES,
-    rule_texts,
-    write_out,
-)
+from raft_exporter.runtime.packaged_files import ALERT_FILE, rules_text, write_out
 
 RuleFormat: TypeAlias = Literal["prometheus", "kubernetes"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.prometheusrule.yml"
-_GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
+_RECORDING_FILES: Final = ("raft.rules.yml", "raft.earlier.yml")
+"""The files in which version 0.10.0 writes recording rules."""
 
 
-@click.command(epilog="Example: raft-exporter rules --alerts-only --to /etc/prometheus/raft")
+@click.command(epilog="Example: raft-exporter rules --to /etc/prometheus/raft")
 @click.option(
     "--to",
     type=click.Path(path_type=Path),
     metavar="DIR",
-    help="Directory for the files. Default: print one document.",
+    help="Directory for the file. Default: print the rules.",
 )
 @click.option(
     "--format",
@@ -43,7 +36,7 @@ _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
     type=click.Choice(get_args(RuleFormat)),
     default="prometheus",
     show_default=True,
-    help="Rule files, or a PrometheusRule for the Prometheus operator.",
+    help="A rule file, or a PrometheusRule for the Prometheus operator.",
 )
 @click.option(
     "--for",
@@ -52,19 +45,10 @@ _GROUPS: Final = re.compile(r"^groups:\n", re.MULTILINE)
     type=click.Choice(get_args(RuleEngine)),
     default="prometheus",
     show_default=True,
-    help='"victoriametrics" is for vmalert before 1.141. "managed" is for Grafana, Amazon, Google and Azure, '
-    "and implies --alerts-only.",
+    help='"victoriametrics" is for vmalert before 1.141. "managed" is for Grafana, Amazon, Google and Azure.',
 )
 @click.option(
-    "--alerts-only",
-    is_flag=True,
-    help="Leave out the recording rules. Sidecars before version 0.3.0 then raise only RaftExporterOutdated.",
-)
-@click.option(
-    "--earlier-series",
-    is_flag=True,
-    help="Add the recorded series of the first release. This is the default if the rule files that the "
-    "command replaces already record those series.",
+    "--alerts-only", is_flag=True, expose_value=False, help="Has no effect, because all rules are alerts."
 )
 @click.option(
     "--without-inhibition",
@@ -92,36 +76,44 @@ def rules(
     *,
     format_: RuleFormat,
     target: RuleEngine,
-    alerts_only: bool,
-    earlier_series: bool,
     namespace: str | None,
     label: dict[str, str],
     **options: Any,
 ) -> None:
-    """Write the Prometheus alert and recording rules.
+    """Write the Prometheus alert rules.
 
     See docs/alerting.md.
     """
     check_format(format_, namespace, label)
-    site, alerts_only = Site(**options), alerts_only or target == "managed"
+    site = Site(**options)
     _check_alert_labels(site)
-    if alerts_only and earlier_series:
-        raise click.UsageError("--earlier-series adds recording rules, which the other options leave out.")
-    texts = rule_texts(earlier=earlier_series or (to is not None and _records_earlier_series(to)))
+    name, text = ALERT_FILE, rules_text()
     if (site, target, format_) != (Site(), "prometheus", "prometheus"):
-        texts = {name: _dumped(adapted_rules(text, site, target)) for name, text in texts.items()}
-    if alerts_only:
-        # Only the alert rules are wanted. If the folder still has files with recording rules from an earlier
-        # run of this command, overwrite them with empty ones, because Prometheus may still load them.
-        emptied = {name: "groups: []\n" for name in texts if to is not None and (to / name).exists()}
-        texts = (emptied if format_ == "prometheus" else {}) | {ALERT_FILE: texts[ALERT_FILE]}
+        text = _dumped(adapted_rules(text, site, target))
     if format_ == "kubernetes":
-        texts = {_KUBERNETES_FILE: _prometheus_rule(_merge(texts), namespace, label)}
+        name, text = _KUBERNETES_FILE, _prometheus_rule(text, namespace, label)
     if to is None:
-        click.echo(_merge(texts), nl=False)
-    else:
-        for path in write_out(to, texts):
-            click.echo(f"wrote {path}")
+        click.echo(text, nl=False)
+        return
+    for path in write_out(to, {name: text}):
+        click.echo(f"wrote {path}")
+    if format_ == "prometheus":
+        _empty_recording_files(to)
+
+
+def _empty_recording_files(folder: Path) -> None:
+    """Empty the files with recording rules in ``folder``, and warn about each.
+
+    Those rules read metrics that the sidecars do not export, so their series would hide problems. The files
+    are not deleted, because ``promtool check config`` fails if ``rule_files`` names a missing file.
+    """
+    found = [name for name in _RECORDING_FILES if (folder / name).exists()]
+    for path in write_out(folder, dict.fromkeys(found, "groups: []\n")):
+        click.echo(
+            f"warning: emptied {path}, because this version has no recording rules. "
+            "Remove the file from rule_files in Prometheus, and delete it",
+            err=True,
+        )
 
 
 def _check_alert_labels(site: Site) -> None:
@@ -145,24 +137,6 @@ class _Dumper(yaml.SafeDumper):
 
 def _dumped(document: dict[str, Any]) -> str:
     return yaml.dump(document, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**16)
-
-
-def _records_earlier_series(folder: Path) -> bool:
-    """Return whether the rule files in ``folder`` have the recording rules of raft-exporter's first release.
-
-    If they do, the new files keep those rules, as with ``--earlier-series``.
-    """
-    for name in (RULE_FILES[0], EARLIER_RULE_FILE, _KUBERNETES_FILE):
-        with suppress(OSError):
-            if b"record: cluster:raft_voters:sum\n" in (folder / name).read_bytes():
-                return True
-    return False
-
-
-def _merge(texts: dict[str, str]) -> str:
-    """Merge the rule groups of all files into one document, and keep the comments."""
-    first, *others = texts.values()
-    return "\n".join([first, *(_GROUPS.sub("", text, count=1) for text in others)])
 
 
 def _prometheus_rule(document: str, namespace: str | None, labels: dict[str, str]) -> str:

@@ -57,11 +57,10 @@ def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
             # ``raft_part_of``, which ``_expression`` would mistake for a metric.
             if site.without_inhibition:
                 leave_out_parts(rule)
-            if "alert" in rule:
-                _adapt_to_engine(rule, engine)
-                _adapt_to_site(rule, site)
-                if engine == "victoriametrics" and "raft_url" in rule["labels"]:
-                    _query_the_texts(rule, site)
+            _adapt_to_engine(rule, engine)
+            _adapt_to_site(rule, site)
+            if engine == "victoriametrics" and "raft_url" in rule["labels"]:
+                _query_the_texts(rule, site)
     return document
 
 

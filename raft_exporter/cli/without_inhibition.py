@@ -93,7 +93,7 @@ EXCEPTIONS: Final = _exceptions()
 
 def add_exceptions(rule: dict[str, Any]) -> None:
     """Change a rule in place, so that its alert does not fire while one of its :data:`EXCEPTIONS` applies."""
-    if exceptions := EXCEPTIONS.get(rule.get("alert", "")):
+    if exceptions := EXCEPTIONS.get(rule["alert"]):
         rule["expr"] = f"(\n{textwrap.indent(rule['expr'], '  ')})\n{exceptions}"
 
 
@@ -103,7 +103,7 @@ def leave_out_parts(rule: dict[str, Any]) -> None:
     A sidecar marks such a consequence with the label ``raft_part_of``. The changed rule selects only the
     series without that label.
     """
-    labels = rule.get("labels", {})
+    labels = rule["labels"]
     if labels.get("severity") == "warning" and "check" in labels:
         own = f'raft_check="{labels["check"]}"'
         rule["expr"] = rule["expr"].replace(own, f"{own}, {_NO_PART}")

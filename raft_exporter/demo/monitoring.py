@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from raft_exporter.demo.cluster import Process, ProcessGroup
 from raft_exporter.demo.ports import free_ports
-from raft_exporter.runtime.packaged_files import alertmanager_text, rule_texts
+from raft_exporter.runtime.packaged_files import ALERT_FILE, alertmanager_text, rules_text
 
 _HOST: Final = "127.0.0.1"
 _TIMEOUT: Final = 5.0
@@ -109,12 +109,10 @@ class DemoMonitoring(ProcessGroup):
 
 
 def shipped_rules(directory: Path, change: Callable[[str], str] = str) -> list[Path]:
-    """Write the shipped rule files, changed by ``change``, to a directory, and return their paths."""
-    files = []
-    for name, text in rule_texts().items():
-        files.append(directory / name)
-        files[-1].write_text(change(text))
-    return files
+    """Write the shipped rules, changed by ``change``, to a directory. Return the value for ``rule_files``."""
+    file = directory / ALERT_FILE
+    file.write_text(change(rules_text()))
+    return [file]
 
 
 def alertmanager_example(receiver: str) -> str:

@@ -10,15 +10,6 @@ from typing import Final
 from raft_exporter.runtime.errors import RaftExporterError, system_reason
 
 ALERT_FILE: Final = "raft.alerts.yml"
-RULE_FILES: Final = ("raft.rules.yml", ALERT_FILE)
-"""The Prometheus rule files: first the recording rules, then the alert rules."""
-
-EARLIER_RULE_FILE: Final = "raft.earlier.yml"
-"""The optional file of recording rules for the series that raft-exporter's first release recorded.
-
-Users load it if their own panels or alerts read those series.
-"""
-
 DASHBOARD_FILES: Final = ("raft-fleet.json", "raft-cluster.json", "raft-node.json", "raft-exporter.json")
 PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 """Files for Grafana's folder ``provisioning``."""
@@ -31,10 +22,9 @@ MANUAL_PAGES: Final = (
 """The pages of the docs in the package: the runbook, the pages that it links to, and some further ones."""
 
 
-def rule_texts(*, earlier: bool = False) -> dict[str, str]:
-    """Return the text of each rule file by its name. ``earlier`` adds :data:`EARLIER_RULE_FILE`."""
-    optional = {EARLIER_RULE_FILE: _text("rules/optional", EARLIER_RULE_FILE)} if earlier else {}
-    return {name: _text("rules", name) for name in RULE_FILES} | optional
+def rules_text() -> str:
+    """Return the text of the alert rules, which is the file :data:`ALERT_FILE`."""
+    return _text("rules", ALERT_FILE)
 
 
 def dashboard_texts() -> dict[str, str]:

@@ -18,7 +18,7 @@ from lab.guide import GUIDE
 from lab.programs import find
 from raft_exporter.views.metrics import METRICS
 
-FILES = sorted(GUIDE.checkout.glob("rules/*.yml"))
+FILES = GUIDE.rule_files
 RULES = """\
 groups:
   - name: one
@@ -203,8 +203,5 @@ def test_a_real_prometheus_evaluates_the_guides_rules_over_a_fleet() -> None:
     guide, pace = GUIDE._replace(scrape_interval=5), Pace(settle=0, watch=1.5, longest_interval=1)
     (measured,) = asyncio.run(fleet.measure([guide], 1, pace, panels=True))
     assert measured.groups["raft.pager"] > 0
-    assert "raft.rules" not in measured.groups
     assert measured.scraping > 0
     assert measured.samples_read["raft.alerts.yml"] > 0
-    a_day_each_minute = len(NODES) * 1440**2
-    assert a_day_each_minute / 4 < measured.samples_read["raft.rules.yml"] < a_day_each_minute

@@ -9,27 +9,23 @@ import pytest
 import yaml
 
 from raft_exporter.runtime import packaged_files
-from raft_exporter.runtime.packaged_files import RULE_FILES
+from raft_exporter.runtime.packaged_files import ALERT_FILE
 from tests.cli.commands import failure, printed, run
 from tests.grafana.queries import queries
 from tests.rules import rulebook
 
 ROOT = Path(__file__).parents[2]
-RULES = [(ROOT / "rules" / name).read_text() for name in RULE_FILES]
-GROUPS = [group for text in RULES for group in yaml.safe_load(text)["groups"]]
+RULES = (ROOT / "rules" / ALERT_FILE).read_text()
+GROUPS = yaml.safe_load(RULES)["groups"]
 DASHBOARDS = {path.name: path.read_text() for path in (ROOT / "grafana/dashboards").iterdir()}
 KUBERNETES = ("--format", "kubernetes")
 KUBECTL_APPLY = 262144
 """The maximum size of annotations in bytes. ``kubectl apply`` stores the whole resource in an annotation."""
 
 
-def comments(text):
-    return [line.strip() for line in text.splitlines() if line.strip().startswith("#")]
-
-
 @pytest.mark.parametrize(
     ("command", "folder", "patterns"),
-    [("rules", "rules", RULE_FILES), ("dashboards", "grafana", ["dashboards/*", "provisioning/**/*.yml"])],
+    [("rules", "rules", [ALERT_FILE]), ("dashboards", "grafana", ["dashboards/*", "provisioning/**/*.yml"])],
 )
 def test_the_files_of_the_repository_are_written_and_replace_older_ones(tmp_path, command, folder, patterns):
     source, place = ROOT / folder, tmp_path / "etc" / "raft"
@@ -44,10 +40,8 @@ def test_the_files_of_the_repository_are_written_and_replace_older_ones(tmp_path
         min(files).write_text("older\n")
 
 
-def test_without_a_directory_the_rules_are_one_document():
-    text = printed("rules")
-    assert yaml.safe_load(text) == {"groups": GROUPS}
-    assert comments(text) == comments("".join(RULES))
+def test_without_a_directory_the_rules_are_printed():
+    assert printed("rules") == RULES
 
 
 def test_a_prometheus_rule_has_the_same_groups():
@@ -62,7 +56,7 @@ def test_a_prometheus_rule_has_the_same_groups():
 
 
 def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_results():
-    groups = yaml.safe_load(printed("rules", "--alerts-only", "--for", "victoriametrics"))["groups"]
+    groups = yaml.safe_load(printed("rules", "--for", "victoriametrics"))["groups"]
     for rule in (rule for group in groups for rule in group["rules"]):
         assert "keep_firing_for" not in rule
         if "raft_url" in rulebook.ALERTS[rule["alert"]].source["labels"]:
@@ -71,13 +65,24 @@ def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_res
             )
 
 
-def test_only_the_alerts_are_written_and_earlier_recording_rules_are_emptied(tmp_path):
-    assert printed("rules", "--alerts-only") == RULES[1]
-    assert printed("rules", "--alerts-only", "--to", tmp_path) == f"wrote {tmp_path}/raft.alerts.yml\n"
-    printed("rules", "--to", tmp_path, "--earlier-series")
-    printed("rules", "--to", tmp_path, "--alerts-only")
-    assert sorted(each.read_text() for each in tmp_path.iterdir()) == [RULES[1], *["groups: []\n"] * 2]
-    assert run("rules", "--alerts-only", "--earlier-series").exit_code == 2
+def test_alerts_only_is_accepted_and_has_no_effect():
+    assert printed("rules", "--alerts-only") == RULES
+
+
+@pytest.mark.parametrize("name", ["raft.rules.yml", "raft.earlier.yml"])
+def test_a_file_with_recording_rules_is_emptied_and_named_until_it_is_deleted(tmp_path, name):
+    file, other = tmp_path / name, tmp_path / "backup.rules.yml"
+    recording = "groups: [{name: a, rules: [{record: b, expr: up}]}]"
+    for each in (file, other):
+        each.write_text(recording)
+    for _ in ("with rules", "empty"):
+        result = run("rules", "--to", tmp_path)
+        assert (result.exit_code, result.stdout) == (0, f"wrote {tmp_path / ALERT_FILE}\n")
+        assert result.stderr.startswith(f"warning: emptied {file}, ")
+        assert (file.read_text(), other.read_text()) == ("groups: []\n", recording)
+    file.unlink()
+    assert run("rules", "--to", tmp_path).stderr == ""
+    assert not file.exists()
 
 
 @pytest.mark.parametrize(
@@ -90,7 +95,7 @@ def test_only_the_alerts_are_written_and_earlier_recording_rules_are_emptied(tmp
 )
 def test_a_selector_can_have_any_notation_of_promql_also_in_the_environment(given, written):
     text = printed("rules", RAFT_EXPORTER_RULES_SELECTOR=given)
-    assert f"(up{{{written}}} == 0)" in str(yaml.safe_load(text)["groups"][1]["rules"][0]["expr"])
+    assert f"up{{{written}}} == 0" in yaml.safe_load(text)["groups"][0]["rules"][0]["expr"]
 
 
 def test_a_link_is_encoded_so_that_no_template_runs():
@@ -145,7 +150,10 @@ def test_the_resources_are_written_to_one_file(tmp_path, command, kind):
 
 @pytest.mark.parametrize(
     ("command", "error"),
-    [("rules", "raft.rules.yml: File exists"), ("dashboards", "dashboards/raft-fleet.json: Not a directory")],
+    [
+        ("rules", "raft.alerts.yml: File exists"),
+        ("dashboards", "dashboards/raft-fleet.json: Not a directory"),
+    ],
 )
 def test_a_write_error_is_one_line(tmp_path, command, error):
     (tmp_path / "taken").touch()
@@ -154,7 +162,7 @@ def test_a_write_error_is_one_line(tmp_path, command, error):
 
 @pytest.mark.parametrize(
     ("command", "file", "folder"),
-    [("rules", "raft.rules.yml", "rules"), ("dashboards", "raft-fleet.json", "grafana/dashboards")],
+    [("rules", "raft.alerts.yml", "rules"), ("dashboards", "raft-fleet.json", "grafana/dashboards")],
 )
 def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, command, file, folder):
     monkeypatch.setattr(packaged_files, "files", lambda _: tmp_path)
@@ -203,16 +211,14 @@ def check_site(expression):
     parsed = promql_parser.parse(expression)
     for selector in rulebook.selectors(parsed):
         matchers = {(each.name, each.value) for each in selector.matchers.matchers}
-        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (
-            ":" not in selector.name and selector.name != "ALERTS"
-        )
+        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (selector.name != "ALERTS")
     expression = re.sub(r'"[A-Z]\w+ [^"]*\."|# .*', "", expression)  # these are sentences
     assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
     assert "(raft_name, namespace" not in expression
 
 
-def test_the_options_apply_to_every_rule_also_of_the_first_release():
-    groups = yaml.safe_load(printed("rules", "--earlier-series", *SITE))["groups"]
+def test_the_options_apply_to_every_rule():
+    groups = yaml.safe_load(printed("rules", *SITE))["groups"]
     for rule in (rule for group in groups for rule in group["rules"]):
         check_site(rule["expr"])
         assert not re.search(r"labels\.namespace", str(rule.get("annotations")))

@@ -106,7 +106,8 @@ class Way:
 
     def loaded(self):
         query = f"topk by ({', '.join(self.grouping)}, raft_peer) (1, raft_cluster_alert)"
-        return {"data": {"groups": [{"rules": [{"query": query} | each for each in self.rules]}]}}
+        rules = [{"query": query} | each for each in self.rules]
+        return {"data": {"groups": [{"file": "/etc/raft.yml", "rules": rules}]}}
 
     def has(self, stage):
         return self.active and STAGES.index(self.reached) >= STAGES.index(stage)
@@ -168,18 +169,25 @@ def test_each_stage_is_shown_when_it_has_the_alert(way):
     assert (result.stderr, way.active) == ("", False)
 
 
+def test_outdated_recording_rules_get_a_warning_that_names_their_file(way):
+    way.rules.append({"name": "cluster:raft_problem:active"})
+    result = send()
+    assert result.exit_code == 0
+    assert result.stderr.startswith("warning: Prometheus loads outdated recording rules from /etc/raft.yml.")
+
+
+def test_a_page_in_place_of_the_metrics_of_alertmanager_is_an_error(way):
+    way.manager.metrics = lambda: "<html><body>Please log in</body></html>"
+    assert f"{MANAGER}/metrics: expected the metrics of Alertmanager" in error(send())
+
+
 @pytest.mark.parametrize(
     ("reached", "change", "reason"),
     [
         ("nothing", {}, "the sidecar does not raise it"),
         ("health", {}, f"Prometheus does not scrape this sidecar. See {PROMETHEUS}/targets"),
         ("health", {"muted": True}, "an override or maintenance mutes this node's alerts"),
-        ("scrape", {"rules": []}, "a rule file is missing in Prometheus"),
-        (
-            "scrape",
-            {"rules": [{"name": "RaftTestAlert", "query": "cluster:raft_problem:active"}]},
-            "a rule file is missing in Prometheus",
-        ),
+        ("scrape", {"rules": []}, "the rules are missing in Prometheus"),
         ("scrape", {}, "the rule does not fire"),
         ("rule", {}, "Alertmanager does not receive it"),
         ("rule", {"managers": []}, "Prometheus has no Alertmanager"),

@@ -93,7 +93,7 @@ def test_the_configuration_of_a_sidecar_is_valid(service):
 @pytest.mark.parametrize(
     ("name", "check", "output"),
     [
-        ("prometheus", "promtool check config", "SUCCESS: 2 rule files found"),
+        ("prometheus", "promtool check config", "SUCCESS: 1 rule files found"),
         ("alertmanager", "amtool check-config", "SUCCESS"),
     ],
 )

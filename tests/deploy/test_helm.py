@@ -129,6 +129,7 @@ def test_helm_lint_finds_no_errors(helm):
     "values",
     [
         {"podMonitors": {}},
+        {"site": None},
         {"site": {"clusterLabel": "a-b"}},
         {"site": {"keepLabels": ["peer"]}},
         {"site": {"alertLabels": {"severity": "page"}}},
@@ -193,8 +194,9 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
 
 
 @pytest.mark.lab
-def test_the_values_of_an_older_release_give_the_default_rules(helm, resources):
-    assert rendered(helm, {"site": None}) == resources
+@pytest.mark.parametrize("value", [True, False])
+def test_alerts_only_is_accepted_and_has_no_effect(helm, resources, value):
+    assert rendered(helm, {"prometheusRule": {"alertsOnly": value}}) == resources
 
 
 @pytest.mark.lab
@@ -313,32 +315,6 @@ def test_the_default_restart_time_does_not_override_the_config_map(helm, service
     command = [word.replace(sidecar["args"][-1], str(file)) for word in sidecar["command"]]
     script = 'echo "$RAFT_EXPORTER_RUN_RESTART_TIME"; kill $PPID; exec sleep 60'  # the loop ends both
     assert with_fake_exporter(command, file.parent, script, sidecar["env"]) == f"{variable}\n"
-
-
-@pytest.mark.lab
-@pytest.mark.parametrize(
-    ("version", "has_hook"),
-    [
-        *((each, True) for each in (":0.4.0", ":v0.3.0", ":stable", f"@sha256:{'1' * 64}", "")),
-        *((each, False) for each in (":0.5.0", ":v0.10.1-2", ":1.0.0", f":0.5.0@sha256:{'1' * 64}")),
-    ],
-)
-def test_an_image_that_may_lack_the_restart_time_gets_the_hook(helm, service, version, has_hook):
-    image = f"registry.example.org:5000/raft-exporter{version}"
-    pod = sidecar_pod(helm, service, config="orders", image=image)
-    kubernetes_validate.validate(pod, OLDEST, strict=True)
-    assert ("lifecycle" in pod["spec"]["containers"][1]) is has_hook
-
-
-@pytest.mark.lab
-@pytest.mark.parametrize("has_restart_time", [False, True])
-def test_the_hook_starts_a_maintenance_only_without_a_restart_time(helm, service, tmp_path, has_restart_time):
-    _, sidecar = sidecar_pod(helm, service, config="orders", image="raft-exporter")["spec"]["containers"]
-    usage = printed("run", "--help") if has_restart_time else "--listen"
-    (tmp_path / "usage").write_text(usage)
-    script = f'if [ "$*" = "run --help" ]; then cat {tmp_path}/usage; else echo "$@"; fi'
-    ran = with_fake_exporter(sidecar["lifecycle"]["preStop"]["exec"]["command"], tmp_path, script)
-    assert ran == ("" if has_restart_time else "maintenance start --wait 20s --for 10m --author kubernetes\n")
 
 
 @pytest.mark.lab

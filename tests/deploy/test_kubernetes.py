@@ -199,16 +199,10 @@ def test_the_dashboards_are_up_to_date():
 
 @pytest.mark.lab
 @pytest.mark.parametrize(
-    ("folder", "job", "options"),
-    [
-        ("monitoring", ("5s", None), ()),
-        ("monitoring-small", ("15s", {"series": ["small"]}), ("--alerts-only",)),
-    ],
+    ("folder", "job"), [("monitoring", ("5s", None)), ("monitoring-small", ("15s", {"series": ["small"]}))]
 )
-def test_only_the_monitoring_for_new_users_is_small(folder, job, options):
+def test_only_the_monitoring_for_new_users_is_small(folder, job):
     specs = {each["kind"]: each.get("spec") for each in built(FOLDER / folder)}
     (endpoint,) = specs["PodMonitor"]["podMetricsEndpoints"]
     assert (endpoint["interval"], endpoint.get("params")) == job
-    assert (
-        specs["PrometheusRule"] == yaml.safe_load(printed("rules", "--format=kubernetes", *options))["spec"]
-    )
+    assert specs["PrometheusRule"] == yaml.safe_load(printed("rules", "--format=kubernetes"))["spec"]

@@ -92,7 +92,7 @@ def test_the_chart_gets_the_job_and_the_rules_of_the_guide(sh):
     monitor, rules = resources["PodMonitor"], resources["PrometheusRule"]
     (job,) = monitor["spec"]["podMetricsEndpoints"]
     assert (job["interval"], job["params"]) == (f"{GUIDE.scrape_interval}s", {"series": [GUIDE.series]})
-    assert rules["spec"] == yaml.safe_load(printed("rules", "--alerts-only", "--format=kubernetes"))["spec"]
+    assert rules["spec"] == yaml.safe_load(printed("rules", "--format=kubernetes"))["spec"]
     assert {each["metadata"]["labels"]["release"] for each in (monitor, rules)} == {"kube-prometheus-stack"}
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raft_exporter.demo.cluster import TOKEN, until
+from raft_exporter.demo.cluster import TOKEN
 from tests.integration.scrape import until_healthy, until_state
 
 pytestmark = pytest.mark.lab
@@ -21,7 +21,7 @@ in_pod() { "$PYTHON" -m raft_exporter "${@:2}" --url "${urls[${1##*-}]}" >&2; }
 kubectl() {
   case "$*" in
     get*) echo 4 ;;
-    "set image"*) [ -z "$HOOK" ] || in_pod "$3" maintenance start --wait 1m || return; echo "${3#pod/}" ;;
+    "set image"*) echo "${3#pod/}" ;;
     wait*"restartCount}=5 "*) [ "$2" != "pod/$NOT_PULLED" ] ;;
     exec*) words=("${@:7}"); in_pod "$2" "${words[@]/2m/${WAIT:-2m}}" ;;
     *) return 1 ;;
@@ -47,11 +47,8 @@ def upgrade(cluster, **variables):
     return result.returncode, result.stdout.split()
 
 
-@pytest.mark.parametrize("hook", ["", "of 0.4.0"])
-def test_all_pods_are_updated_and_none_stays_muted(cluster, hook):
-    assert upgrade(cluster, HOOK=hook) == (0, PODS)
-    clients = [sidecar.client for sidecar in cluster.sidecars.values()]
-    until("no maintenance is left", lambda: not any(each.overrides().overrides for each in clients))
+def test_all_pods_are_updated(cluster):
+    assert upgrade(cluster) == (0, PODS)
 
 
 def test_an_image_that_is_not_pulled_stops_the_upgrade(cluster):

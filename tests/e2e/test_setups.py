@@ -150,7 +150,7 @@ def site(alerting_parts, tmp_path_factory, pytestconfig):
         site.scrape_recording("new", site.cluster.nodes, cluster="replaced")
         site.publish()
         site.until_found("count(group by (cluster, namespace) (raft_cluster_witness == 4)) == 6")
-        site.until_found('cluster_peer:raft_leader_term:max{cluster="labelled", peer=~"n."}')
+        site.until_found('raft_cluster_leader_term{cluster="labelled", raft_peer=~"n."} > 0')
         site.cluster.nodes["n2"].kill()
         _, alert = site.until_notified("RaftPeerOffline", "labelled")
         if is_slow:
@@ -223,8 +223,8 @@ def test_the_sidecar_of_a_removed_node_loses_its_vote_and_has_no_alert_after_it_
     removed = site.cluster.followers()[0]
     removed.kill()
     site.cluster.leader().call("POST", "/remove", {"id": removed.id}, TIMEOUT)
-    site.until_found('cluster:raft_voting_sidecar:count{namespace="secrets"} == 2')
+    site.until_found('count(raft_cluster_witness{namespace="secrets"} >= 3) == 2')
     site.cluster.sidecars[removed.id].stop()
-    site.until_found('instance:raft_target_down:group{namespace="secrets"}')
-    site.until_found(f'instance:raft_former_member:group{{namespace="secrets", peer="{removed.id}"}}')
+    site.until_found('up{namespace="secrets"} == 0')
+    site.until_found(f'absent(raft_cluster_peer{{namespace="secrets", raft_peer="{removed.id}"}})')
     site.until_found('absent(ALERTS{alertname="RaftExporterDown", namespace="secrets"})')

@@ -46,7 +46,7 @@ class Cluster:
     checks: tuple[tuple[str, str], ...] = ()
     named: tuple[str, ...] = ()
     witness: Mapping[str, int | None] = field(default_factory=dict)
-    """By default 4, or 1 for an isolated node. None: an earlier release without the recording rules."""
+    """By default 4, or 1 for an isolated node. None: a filter has dropped the series."""
     past: Mapping[str, str] = field(default_factory=dict)
     """The first samples of some metrics, in the notation of promtool."""
     reporting: tuple[str, ...] = MEMBERS
@@ -67,7 +67,7 @@ class Cluster:
             "raft_member": self.name_of(peer),
             "raft_severity": BY_NAME[check].severity,
             "raft_section": BY_NAME[check].alert.lower(),
-            "raft_text": f"Text of {check}.",
+            "raft_title": f"Text of {check}.",
             "raft_step": "Step.",
         }
 
@@ -222,7 +222,7 @@ def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_mos
     best = of_n1(
         "raft_cluster_alert",
         'raft_check="peer_offline", raft_peer="n3", raft_member="n3", raft_severity="warning", '
-        'raft_section="raftpeeroffline", raft_text="n3 is sealed.", raft_step="Unseal", raft_more="n3."',
+        'raft_section="raftpeeroffline", raft_title="n3 is sealed.", raft_step="Unseal", raft_more="n3."',
     )
     assert ask.problems(Cluster("orders", checks=(("peer_offline", "n3"),), values={best: 4.4})) == [
         {
@@ -232,19 +232,6 @@ def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_mos
             "runbook": "raftpeeroffline",
         }
     ]
-
-
-@pytest.mark.parametrize(
-    ("labels", "row"),
-    [
-        ('raft_check="peer_offline", raft_peer="n3", raft_member="web-3"', ("warning", "peer_offline web-3")),
-        ('raft_check="leader_stalled", raft_peer="n2"', ("critical", "leader_stalled n2")),
-        ('raft_check="no_leader", raft_text="No leader."', ("critical", "No leader.")),
-    ],
-)
-def test_a_problem_of_an_earlier_release_has_a_severity_and_a_text(ask, labels, row):
-    (found,) = ask.problems(Cluster("orders", values={of_n1("raft_cluster_alert", labels): 4.1}))
-    assert (found["severity"], found["problem"], found["runbook"]) == (*row, "alerts")
 
 
 def test_an_incident_has_one_row(ask):
@@ -434,6 +421,8 @@ def test_connectivity_shows_each_sidecars_own_links_although_all_members_are_onl
     values = {
         f'raft_peer_link_state{{{of_n1}, peer="n1", state="refused"}}': 0,
         f'raft_peer_link_state{{{of_n1}, peer="n2", state="no_connection"}}': 1,
+        f'raft_peer_link_state{{{of_n1}, peer="n3", state="no_answer"}}': 1,
+        of_node("n2", "raft_peer_silence_seconds", 'peer="n3", source="any"'): 9,
     } | {
         f'raft_peer_silence_seconds{{{of_n1}, peer="{peer}", source="any"}}': s for peer, s in silence.items()
     }
@@ -442,6 +431,7 @@ def test_connectivity_shows_each_sidecars_own_links_although_all_members_are_onl
         ("sidecar of n1", "n1"): LINK_NUMBERS["connected"],
         ("sidecar of n1", "n2"): LINK_NUMBERS["no_connection"],
         ("sidecar of n1", "n3"): LINK_NUMBERS["no_answer"],
+        ("sidecar of n2", "n3"): LINK_NUMBERS["connected"],
     }
 
 
@@ -617,7 +607,7 @@ def test_the_99th_percentile_of_an_operation_is_shown_with_telemetry(ask, title,
 @pytest.mark.parametrize(
     ("effects", "isolated", "shown"),
     [((4, 1, NOT_KNOWN), (), 1), ((4, 4, 1), ("n3",), 4), ((), MEMBERS, 0), ((), (), UNKNOWN_WRITES)],
-    ids=["the worst", "only informed sidecars", "all are alone", "an earlier release"],
+    ids=["the worst", "only informed sidecars", "all are alone", "no series"],
 )
 def test_the_effect_is_that_of_the_sidecars(ask, panel, effects, isolated, shown):
     values = {

@@ -41,7 +41,7 @@ ON_NO_PANEL = {
 }
 
 
-def test_every_metric_of_a_query_exists_without_the_recording_rules(dashboard):
+def test_every_metric_of_a_query_exists(dashboard):
     for query in queries(dashboard):
         unknown = used(query) - set(LABELS) - set(OTHERS)
         assert unknown == set(), f"{query.panel} {query.ref}"

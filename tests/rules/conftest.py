@@ -1,12 +1,12 @@
 import pytest
 
 from lab.programs import BUILD, find
-from tests.rules.scenario import OLDER, Scenario
+from tests.rules.scenario import Scenario
 
 SITES = {
     "5 s": {"step": 5},
     "60 s": {"step": 60},
-    "older sidecars, added label": {"step": 30, "version": OLDER, "adds_label": True},
+    "added label": {"step": 30, "adds_label": True},
 }
 
 
@@ -31,5 +31,5 @@ def run(promtool, tmp_path):
 
 @pytest.fixture(params=SITES)
 def scenario(request):
-    """Return a scenario whose result must not depend on the intervals, the engine, or the version."""
+    """Return a scenario whose result must not depend on the intervals or the engine."""
     return Scenario(**SITES[request.param])

@@ -6,25 +6,20 @@ import yaml
 from msgspec import Struct
 from promql_parser import Expr, MatrixSelector, VectorSelector, parse
 
-from raft_exporter.runtime.packaged_files import rule_texts
+from raft_exporter.runtime.packaged_files import rules_text
 
 
 class Rule(Struct, frozen=True):
-    """An alert or a recording rule."""
+    """An alert rule."""
 
     name: str
     source: dict[str, Any]
     expression: Expr
 
 
-GROUPS = [group for text in rule_texts().values() for group in yaml.safe_load(text)["groups"]]
-RULES = [
-    Rule(rule.get("alert") or rule["record"], rule, parse(rule["expr"]))
-    for group in GROUPS
-    for rule in group["rules"]
-]
-ALERTS = {rule.name: rule for rule in RULES if "alert" in rule.source}
-RECORDS = {rule.name: rule for rule in RULES if "record" in rule.source}
+GROUPS = yaml.safe_load(rules_text())["groups"]
+RULES = [Rule(rule["alert"], rule, parse(rule["expr"])) for group in GROUPS for rule in group["rules"]]
+ALERTS = {rule.name: rule for rule in RULES}
 
 
 def every(kind, expression):

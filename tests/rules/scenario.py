@@ -8,26 +8,22 @@ from collections.abc import Mapping
 import yaml
 
 from lab.monitoring import ADDED_LABEL, with_added_label
-from raft_exporter import __version__
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
+from raft_exporter.runtime.packaged_files import rules_text
 
-OLDER = "0.2.0"
 WITHOUT_DETAILS = "Run raft-exporter health on a host of the cluster."
 
 
 class Scenario:
     """Clusters that Prometheus scrapes and evaluates every ``step`` seconds, and the expected alerts."""
 
-    def __init__(self, step=5, version=__version__, adds_label=False):
-        """The recording rules are loaded only for older sidecars, or if the engine adds a label."""
+    def __init__(self, step=5, adds_label=False):
         self.target, self.external = {}, {}
         """The labels that Prometheus adds to each series, and to each alert. A value can contain {node}."""
-        self.step, self.version, self._adds_label = step, version, adds_label
-        texts = rule_texts()
-        self.rules = list(texts.values()) if adds_label or version != __version__ else [texts[ALERT_FILE]]
+        self.step, self._adds_label = step, adds_label
+        self.rules = [rules_text()]
         self.marks_stale = True
         """An agent that dies with its host writes no staleness markers."""
         self._series, self._expected, self._queries = {}, [], []
@@ -69,17 +65,17 @@ class Scenario:
         documents = list(map(yaml.safe_load, self.rules))
         rules = (rule for each in documents for group in each["groups"] for rule in group["rules"])
         expected = (alert["exp_annotations"] for each in self._expected for alert in each["exp_alerts"])
-        for annotations in (*(rule["annotations"] for rule in rules if "alert" in rule), *expected):
+        for annotations in (*(rule["annotations"] for rule in rules), *expected):
             annotations |= {"runbook_url": "", "dashboard_url": ""}
         self.rules = list(map(yaml.safe_dump, documents))
         return self
 
     def run(self, promtool, home):
-        """Run the test. The alerts come first, so they read each recorded series one step late."""
+        """Run the test."""
         files = [home / f"rules{number}.yml" for number, _ in enumerate(self.rules)]
         for file, text in zip(files, self.rules, strict=True):
             file.write_text(with_added_label(text) if self._adds_label else text)
-        groups = [each["name"] for text in reversed(self.rules) for each in yaml.safe_load(text)["groups"]]
+        groups = [each["name"] for text in self.rules for each in yaml.safe_load(text)["groups"]]
         series = [
             {"series": name, "values": " ".join(self._written(*each))} for name, each in self._series.items()
         ]
@@ -119,20 +115,16 @@ def scaled(values, change):
 
 
 class Cluster:
-    """A cluster whose members n1, n2, ... have a sidecar each, with the series of its version."""
+    """A cluster whose members n1, n2, ... have a sidecar each."""
 
     def __init__(self, scenario, labels, nodes, names):
         self.nodes = nodes
-        self.is_older = scenario.version != __version__
         self._scenario, self._labels, self._names = scenario, labels, names
         self._series = []
         self._outages = {node: [] for node in self.nodes}
         self._removed, self._added = {}, {}
         for node in self.nodes:
             self.set(node, "up", 1)
-            self.set(node, "raft_exporter_build_info", 1, version=scenario.version)
-            self.set(node, "raft_node_info", 1, id=node)
-            self.set(node, "raft_cluster_quorum", len(nodes) // 2 + 1)
             self.size(node, len(nodes))
             self.sight(node, Witness.MOST_REPORTS)
             for peer in self.nodes:
@@ -145,58 +137,39 @@ class Cluster:
 
     def size(self, node, values):
         """Set the number of members that a sidecar knows."""
-        self.set(node, "raft_cluster_members", values, suffrage="voter")
-        self._set_new(node, "raft_cluster_share", scaled(values, lambda size: 1 / size))
+        self.set(node, "raft_cluster_share", scaled(values, lambda size: 1 / size))
 
     def sight(self, node, values):
         """Set how much a sidecar knows."""
-        self.set(node, "raft_node_isolated", scaled(values, lambda each: each == Witness.ALONE))
-        self.set(node, "raft_node_in_configuration", scaled(values, lambda each: each != Witness.NO_MEMBER))
-        self._set_new(node, "raft_cluster_witness", scaled(values, int), node)
-        self._set_new(node, "raft_cluster_veto", scaled(values, int))
+        self._set_about(node, "raft_cluster_witness", scaled(values, int), node)
 
     def member(self, node, peer, values):
         """Let a sidecar list a member."""
-        name = f"{self._names}{peer}" if self._names else ""
-        self.set(node, "raft_peer_info", values, peer=peer, name=name, address="a:7000", suffrage="voter")
-        self._set_new(node, "raft_cluster_peer", values, peer)
+        self._set_about(node, "raft_cluster_peer", values, peer)
 
     def lead(self, node, terms):
         """Let a node lead. With the term 0, it does not."""
-        self.set(node, "raft_node_role", scaled(terms, bool), role="leader")
-        self.set(node, "raft_node_term", terms)
-        self._set_new(node, "raft_cluster_leader_term", terms, node)
+        self._set_about(node, "raft_cluster_leader_term", terms, node)
 
     def report(self, check, peer="", weight=4.3, **sidecars):
         """Let sidecars have a problem while their value is 1. The first one has the best text."""
         for number, (node, values) in enumerate(sidecars.items()):
-            self.set(node, "raft_cluster_check_active", values, check=check, peer=peer)
-            if peer and self._names:
-                self.set(node, "raft_peer_name", values, peer=peer, name=f"{self._names}{peer}")
-            if not number:
-                causes = scaled(values, lambda each: each or None)
-                self.set(node, "raft_cluster_check_cause", causes, check=check, peer=peer, cause="Text.")
             texts = {"raft_text": "Other." if number else "Text.", "raft_step": "Step.", "raft_more": "More."}
             texts["raft_title"] = "Title."
             weights = scaled(values, (weight - bool(number) / 10).__mul__)
-            self._set_new(node, "raft_cluster_alert", weights, peer, raft_check=check, **texts)
+            self._set_about(node, "raft_cluster_alert", weights, peer, raft_check=check, **texts)
 
     def isolate(self, node, start, end=sys.maxsize):
         """Let a sidecar be alone, and suspect that the quorum is lost."""
         self.sight(node, {0: Witness.MOST_REPORTS, start: Witness.ALONE, end: Witness.MOST_REPORTS})
         self.report("node_isolated", node, **{node: {start: 1, end: 0}})
-        if not self.is_older:
-            self.report("quorum_lost", weight=1.3, **{node: {start: 1, end: 0}})
+        self.report("quorum_lost", weight=1.3, **{node: {start: 1, end: 0}})
 
     def override(self, node, peer, start, expires):
         """Let one sidecar ignore a member until the override expires."""
-        ended = {expires: 0, expires + 300: None}
-        self.set(node, "raft_peer_override", {0: 0, start: 1, expires: 0}, peer=peer, state="ignore")
-        self.set(node, "raft_peer_override_end_timestamp_seconds", {start: expires} | ended, peer=peer)
         for other in self.nodes:
-            muted = {0: 1, start: None if other == node else 0, expires: 1}
-            self._set_new(other, "raft_cluster_peer", muted, peer)
-        self._set_new(node, "raft_cluster_peer", {start: 0, expires: None}, peer, raft_override="ignore")
+            self.member(other, peer, {0: 1, start: None if other == node else 0, expires: 1})
+        self._set_about(node, "raft_cluster_peer", {start: 0, expires: None}, peer, raft_override="ignore")
 
     def stop(self, node, outage):
         """Let a sidecar not answer Prometheus for some seconds."""
@@ -223,18 +196,15 @@ class Cluster:
     def alert(self, check, peer="", *, text="", place="orders", **more):
         """Return the expected alert of a check that :meth:`report` has set."""
         check, name = BY_NAME[check], peer and f"{self._names}{peer}"
-        step = WITHOUT_DETAILS if self.is_older else "Step. More."
         usual = check.headline.format(member=name or "a node" * (check.subject is Subject.NODE))
-        summary = usual if self.is_older or text == WITHOUT_DETAILS else "Title."
+        summary = usual if text == WITHOUT_DETAILS else "Title."
         labels = {"check": check.name, "severity": check.severity.value, "peer": peer, "name": name} | more
-        return other(check.alert, summary, text or f"Text. {step}", place=place, **labels)
+        return other(check.alert, summary, text or "Text. Step. More.", place=place, **labels)
 
-    def _set_new(self, node, metric, values, peer=None, **labels):
-        if peer is not None:
-            url = f"http://{self._labels['instance'].format(node=node)}"
-            labels |= {"raft_peer": peer, "raft_member": peer and f"{self._names}{peer}", "raft_url": url}
-        if not self.is_older:
-            self.set(node, metric, values, **labels)
+    def _set_about(self, node, metric, values, peer, **labels):
+        url = f"http://{self._labels['instance'].format(node=node)}"
+        labels |= {"raft_peer": peer, "raft_member": peer and f"{self._names}{peer}", "raft_url": url}
+        self.set(node, metric, values, **labels)
 
     def _add(self, node, metric, labels, values):
         outages = self._outages[node]

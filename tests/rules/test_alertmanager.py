@@ -86,7 +86,7 @@ def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
     unrelated = {
         *("RaftDiskFullSoon", "RaftLogGrowing", "RaftClockDiffers", "RaftObservationsDropped"),
         *("RaftExporterCertificateExpiring", "RaftExporterReloadFailed", "RaftExporterStoreFailing"),
-        *("RaftExporterInternalError", "RaftExporterOutdated", "RaftOverrideTooOld", "RaftTooManyReporters"),
+        *("RaftExporterInternalError", "RaftOverrideTooOld", "RaftTooManyReporters"),
     }
     assert inhibited_by("RaftQuorumLost") == notifying - causes - unrelated
     assert not any(

@@ -88,21 +88,6 @@ def test_each_sidecar_that_only_prometheus_misses_is_reported_but_no_retired_tar
     run(scenario)
 
 
-def test_a_sidecar_that_no_other_one_lists_is_reported_when_the_listed_one_is_back(run):
-    """In a healthy cluster, a sidecar of version 0.3.0 lists only the next member."""
-    scenario = Scenario()
-    cluster = scenario.cluster()
-    for node, listed in (("n1", "n2"), ("n2", "n3"), ("n3", "n1")):
-        for peer in set(cluster.nodes) - {listed}:
-            cluster.member(node, peer, None)
-    cluster.stop("n2", range(120, 330))
-    cluster.stop("n3", FOR_EVER)
-    for at, node in ((300, "n2"), (450, "n3")):
-        found = {f'{{alertname="RaftExporterDown", instance="{node}:19641"}}': 1}
-        scenario.query(at, 'group by (alertname, instance) (ALERTS{alertstate="firing"})', found)
-    run(scenario)
-
-
 def test_the_page_about_another_missing_voter_is_a_new_alert(run):
     scenario = Scenario()
     cluster = scenario.cluster()
@@ -289,10 +274,7 @@ def test_an_alert_names_a_sidecar_that_does_not_know_its_node(scenario, run):
     run(scenario)
 
 
-@pytest.mark.parametrize("site", [{"step": 5}, {"step": 60}, {"step": 30, "adds_label": True}], ids=str)
-def test_each_server_that_has_never_joined_gets_an_alert_with_its_host_name(site, run):
-    """Older sidecars do not export the host name."""
-    scenario = Scenario(**site)
+def test_each_server_that_has_never_joined_gets_an_alert_with_its_host_name(scenario, run):
     cluster, expected = scenario.cluster(), []
     texts = {"raft_title": "Title.", "raft_text": "Text.", "raft_step": "Step.", "raft_more": "More."}
     for node in ("n2", "n3"):

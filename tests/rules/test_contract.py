@@ -3,7 +3,6 @@
 import json
 import re
 from datetime import timedelta
-from pathlib import Path
 
 import pytest
 import yaml
@@ -13,35 +12,22 @@ from generators.reference.metrics import QUERIES
 from raft_exporter.cli.site_rules import PLACE
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.check import Subject
-from raft_exporter.runtime.packaged_files import ALERT_FILE, rule_texts
+from raft_exporter.runtime.packaged_files import rules_text
 from raft_exporter.views.metrics import METRICS, MetricType
 from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed
 from tests.rules import rulebook
-from tests.rules.rulebook import ALERTS, GROUPS, RECORDS, RULES, every, selectors
+from tests.rules.rulebook import ALERTS, GROUPS, every, selectors
 
-DOCS = Path(__file__).parents[2] / "docs"
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
 LABELS["ALERTS"] = {"alertname", "alertstate", "term"}
 
-every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
-
-
-def reads(name):
-    """Return the recorded series that a rule reads."""
-    return {each.name for each in selectors(RECORDS[name].expression)} & RECORDS.keys()
 
 
 def test_the_generated_parts_are_up_to_date():
     assert [path for path, text in files().items() if path.read_text() != text] == []
-
-
-def test_the_file_with_the_alerts_has_only_alerts():
-    text = rule_texts()[ALERT_FILE]
-    assert [rule["alert"] for group in yaml.safe_load(text)["groups"] for rule in group["rules"]] == [*ALERTS]
 
 
 @every_alert
@@ -58,7 +44,7 @@ def test_an_alert_is_plain(rule):
 
 
 def test_a_rule_can_be_copied_out_of_the_file():
-    assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rule_texts()[ALERT_FILE]))
+    assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rules_text()))
 
 
 def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair():
@@ -79,39 +65,17 @@ def test_alerts_read_only_what_a_sidecar_exports(rule):
     assert {each.name for each in selectors(rule.expression)} <= LABELS.keys()
 
 
-@pytest.mark.parametrize("name", RECORDS)
-def test_no_rule_reads_itself(name):
-    assert name not in reads(name)
-
-
-@every_rule
+@every_alert
 def test_rules_read_existing_series_and_labels(rule):
     for selector in selectors(rule.expression):
-        labels = {each.name.removeprefix("exported_") for each in selector.matchers.matchers}
-        assert labels <= LABELS.get(selector.name, labels if selector.name in RECORDS else None)
+        labels = {each.name for each in selector.matchers.matchers}
+        assert labels <= LABELS[selector.name]
 
 
-@every_rule
+@every_alert
 def test_rules_keep_the_labels_of_the_cluster(rule):
     for aggregation in every(AggregateExpr, rule.expression):
         assert aggregation.modifier.labels[:2] == ["cluster", "namespace"]
-
-
-@pytest.mark.parametrize(
-    ("name", "before", "is_listed"),
-    [
-        ("cluster:raft_health_check:ratio", "check!~", lambda check: not check.needs_one_sidecar),
-        ("instance:raft_health_check:timestamp", '"check", ', lambda check: check.subject is Subject.CLUSTER),
-        (
-            "instance:raft_older_problem:labels",
-            '"raft_check", ',
-            lambda check: check.subject is Subject.CLUSTER,
-        ),
-    ],
-)
-def test_the_lists_of_checks_in_the_recording_rules_are_right(name, before, is_listed):
-    (pattern,) = re.findall(rf'{before}"(quorum[^"]+)"', RECORDS[name].source["expr"])
-    assert [each for each in CHECKS if re.fullmatch(pattern, each.name)] == list(filter(is_listed, CHECKS))
 
 
 @every_alert
@@ -131,13 +95,6 @@ def test_the_documented_queries_read_existing_metrics(query):
     histograms = (metric.name for metric in METRICS if metric.kind is MetricType.HISTOGRAM)
     parts = {f"{name}_{part}" for name in histograms for part in ("bucket", "sum", "count")}
     assert {each.name for each in selectors(parse(query))} <= LABELS.keys() | parts
-
-
-def test_a_comment_describes_each_released_series():
-    text = (DOCS.parent / "rules" / "raft.rules.yml").read_text()
-    released = (Path(__file__).parents[1] / "upgrade/released/0.2.0/surface.txt").read_text()
-    listed = re.findall(r"# Stable: .*\n(?: *#.*\n)* *- record: (\S+)", text)
-    assert set(listed) == {each for each in RECORDS if f"series {each}\n" in released} - LABELS.keys()
 
 
 def test_each_group_has_a_name_of_its_own_and_at_most_twenty_rules():

@@ -49,7 +49,7 @@ def test_two_days_in_the_life_of_a_cluster(run):
 def test_a_page_lasts_until_no_reporters_takes_over(step, engine, marks_stale, run):
     """It lasts for three minutes, because their groups can be evaluated a minute apart."""
     scenario = Scenario(step=step)
-    scenario.rules, scenario.marks_stale = [printed("rules", "--alerts-only", "--for", engine)], marks_stale
+    scenario.rules, scenario.marks_stale = [printed("rules", "--for", engine)], marks_stale
     checks = ("no_leader", "quorum_at_risk", "leader_stalled", "writes_unknown")
     for check in checks:
         cluster = scenario.cluster(check, size=1)
@@ -164,7 +164,7 @@ def test_a_sidecar_that_never_answered_is_named_by_its_pod(run):
 def test_an_added_namespace_applies_where_the_target_has_none_also_in_alerts_that_stay(run):
     scenario = Scenario(step=240)
     options = ("--alert-label=namespace=team.a", "--alert-label=cluster=unused", "--alert-label=job=raft")
-    scenario.rules = [printed("rules", "--alerts-only", *options)]
+    scenario.rules = [printed("rules", *options)]
     for port, namespace in enumerate(("", "team.a", "other")):
         cluster = scenario.cluster(size=1, namespace=namespace, port=port)
         cluster.report("quorum_lost", n1={0: 1, 480: None})
@@ -178,7 +178,7 @@ def test_an_added_namespace_applies_where_the_target_has_none_also_in_alerts_tha
 
 def test_the_rules_for_victoriametrics_query_the_best_text(run):
     scenario = Scenario(step=60)
-    scenario.rules = [printed("rules", "--alerts-only", "--for=victoriametrics", '--selector=job!="%s`"')]
+    scenario.rules = [printed("rules", "--for=victoriametrics", '--selector=job!="%s`"')]
     cluster = scenario.cluster()
     cluster.report("peer_offline", "n3", n1={0: 1, 120: 0}, n2=1)
     later = cluster.alert("peer_offline", "n3", text="Other. Step. More.", via="n2")

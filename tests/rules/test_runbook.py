@@ -149,5 +149,4 @@ def test_every_metric_and_every_recorded_series_that_is_named_exists():
         "raft_trailing_logs",
         "raft_cluster",
     }
-    assert {name for name in named if ":" in name} <= rulebook.RECORDS.keys()
-    assert {name for name in named if ":" not in name} <= scraped
+    assert named <= scraped

@@ -14,14 +14,14 @@ OURS = {label for metric in METRICS for label in metric.labels if not label.star
 TARGETS = {
     "of each host": dict.fromkeys(OURS | {"term", "severity"}, "host-{node}"),
     "with our values": {"role": "leader", "state": "offline", "peer": "n1", "name": "web-n1", "id": "n1"}
-    | {"version": "0.1.0", "check": "quorum_lost", "suffrage": "removed"},
+    | {"check": "quorum_lost", "suffrage": "removed"},
 }
 ALL_SITES = SITES | {"60 s, added label": {"step": 60, "adds_label": True}}
 
 
 @pytest.fixture(params=ALL_SITES)
 def scenario(request):
-    """Return the scenarios of all tests, and one with current sidecars and an added label."""
+    """Return the scenarios of all tests, and a slow one with an added label."""
     return Scenario(**ALL_SITES[request.param])
 
 
@@ -48,9 +48,8 @@ def test_target_labels_with_the_names_of_ours_change_no_alert(target, names, sce
     cluster.report("quorum_at_risk", n1=ON, n3=ON, n4=ON)
     cluster.override("n3", "n5", 0, 1000)
     cluster.stop("n2", range(120, 600))
-    n4 = "n4" if cluster.is_older else f"{names}n4"
     stale = (
-        f"{n4} is still leader of an older term.",
+        f"{names}n4 is still leader of an older term.",
         "It may serve stale data. Restart it if raft-exporter safe-to-restart allows it.",
     )
     override = f"{names}n5 has an override.", "The override ignore mutes its alerts."

@@ -23,13 +23,13 @@ OPTION, ON = "--without-inhibition", {120: 1}
 
 
 def alerts(*options):
-    groups = yaml.safe_load(printed("rules", "--alerts-only", *options))["groups"]
+    groups = yaml.safe_load(printed("rules", *options))["groups"]
     return {rule["alert"]: rule for group in groups for rule in group["rules"]}
 
 
 def story(*options, step=15):
     scenario = Scenario(step)
-    scenario.rules = [printed("rules", "--alerts-only", OPTION, *options)]
+    scenario.rules = [printed("rules", OPTION, *options)]
     return scenario
 
 

@@ -1,4 +1,4 @@
-"""The options with which a release wrote its rules give each of its alerts the same labels."""
+"""The options with which the last release wrote its rules give each of its alerts the same labels."""
 
 import subprocess
 import sys
@@ -6,21 +6,19 @@ import sys
 import pytest
 import yaml
 
-from lab.releases import RELEASES
+from lab.releases import LAST_RELEASE
 from tests.cli.commands import printed
-from tests.upgrade.releases import RECORDED
 
 pytestmark = pytest.mark.lab
 
 ADDED = {"team": "storage", "namespace": "monitoring", "cluster": "prod", "job": "sidecars"}
-WITH_OPTION = [name for name in RELEASES if "--alert-label" in (RECORDED / name / "surface.txt").read_text()]
-ONLY_OTHER_LABELS = "0.3.0"
-"""This release refuses namespace, cluster and job."""
+REMOVED = {"RaftExporterOutdated"}
+"""The alerts whose removal the changelog announces."""
 
 
 def added_labels(text):
     """Return each alert with each label that has its added value."""
-    rules = [rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"] if "alert" in rule]
+    rules = [rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"]]
     return {
         (rule["alert"], name)
         for rule in rules
@@ -29,9 +27,9 @@ def added_labels(text):
     }
 
 
-@pytest.mark.parametrize("release", WITH_OPTION)
-def test_the_alerts_have_the_added_labels_of_a_release(release, released):
-    names = ["team"] if release == ONLY_OTHER_LABELS else ADDED
-    words = ["rules", *(f"--alert-label={name}={ADDED[name]}" for name in names)]
-    before = subprocess.check_output([sys.executable, "-m", "raft_exporter", *words], cwd=released(release))
-    assert set() < added_labels(before) <= added_labels(printed(*words))
+def test_the_alerts_have_the_added_labels_of_the_last_release(released):
+    words = ["rules", "--alerts-only", *(f"--alert-label={name}={value}" for name, value in ADDED.items())]
+    checkout = released(LAST_RELEASE)
+    before = subprocess.check_output([sys.executable, "-m", "raft_exporter", *words], cwd=checkout)
+    kept = {(alert, name) for alert, name in added_labels(before) if alert not in REMOVED}
+    assert set() < kept <= added_labels(printed(*words))

@@ -1,6 +1,4 @@
-# Values for a new installation: fewer samples, and no recording rules. All alerts and dashboards work with them.
+# Values for a new installation: fewer samples. All alerts and dashboards work with them.
 podMonitor:
   interval: 15s
   series: small
-prometheusRule:
-  alertsOnly: true

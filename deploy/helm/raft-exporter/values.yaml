@@ -34,8 +34,6 @@ prometheusRule:
   enabled: true
   # Labels that the `ruleSelector` of your Prometheus selects.
   labels: {}
-  # Leave out the recording rules. Sidecars before version 0.3.0 then raise only RaftExporterOutdated.
-  alertsOnly: false
   # Alerts that need no inhibit rules in Alertmanager (docs/fleet.md, "Without inhibit rules").
   withoutInhibition: false
 

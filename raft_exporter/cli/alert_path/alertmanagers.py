@@ -7,12 +7,12 @@ a cluster of Alertmanagers, any one of the peers can send the notification.
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from msgspec import Struct, field
+from prometheus_client.parser import text_string_to_metric_families
 
 from raft_exporter.cli.alert_path.fit import LoadedRules, misfits, ticket_receivers
 from raft_exporter.cli.alert_path.routing import parse_routing
@@ -20,11 +20,9 @@ from raft_exporter.cli.alert_path.server import HttpServer, written
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.runtime.errors import ClientError
 
-_REQUESTS: Final = re.compile(
-    r'^alertmanager_notification_requests_(failed_)?total\{.*?integration="([^"]+)".*?\} ([\d.e+]+)$',
-    re.MULTILINE,
-)
-_STARTED: Final = re.compile(r"^process_start_time_seconds (\S+)", re.MULTILINE)
+_SENT: Final = "alertmanager_notification_requests_total"
+_FAILED: Final = "alertmanager_notification_requests_failed_total"
+_STARTED: Final = "process_start_time_seconds"
 
 
 class _Named(Struct):
@@ -62,7 +60,7 @@ class _Counters(NamedTuple):
 
     sent: Counter[str]
     failed: Counter[str]
-    started: list[str]
+    started: list[float]
 
 
 class _Peer(HttpServer):
@@ -99,10 +97,17 @@ class _Peer(HttpServer):
         return now._replace(sent=now.sent - self._first.sent, failed=now.failed - self._first.failed)
 
     def _counters(self) -> _Counters:
-        text = self.text("/metrics")
-        counters = _Counters(Counter(), Counter(), _STARTED.findall(text))
-        for is_failed, integration, number in _REQUESTS.findall(text):
-            (counters.failed if is_failed else counters.sent)[integration] += int(float(number))
+        try:
+            families = list(text_string_to_metric_families(self.text("/metrics")))
+        except ValueError as error:
+            raise ClientError(f"{self.url}/metrics: expected the metrics of Alertmanager") from error
+        counters = _Counters(Counter(), Counter(), [])
+        for sample in (sample for family in families for sample in family.samples):
+            if sample.name == _STARTED:
+                counters.started.append(sample.value)
+            elif sample.name in {_SENT, _FAILED}:
+                requests = counters.sent if sample.name == _SENT else counters.failed
+                requests[sample.labels.get("integration", "")] += int(sample.value)
         return counters
 
 

@@ -23,11 +23,8 @@ _RAISED: Final = " or ".join(
 _GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
 """Matches the first ``by (...)`` in the test alert's rule. Its labels distinguish the clusters."""
 _LOOPBACK: Final = re.compile(r"\A(https?://)(?:localhost|127\.[0-9.]+|\[::1\])(?=[:/]|\Z)")
-_EARLIER_GROUPING: Final = "cluster:raft_voting_sidecar:count"
-"""The name of a recording rule in the rule files of earlier releases.
-
-In those files, the ``by (...)`` of this rule lists the labels that distinguish the clusters.
-"""
+_RECORDED: Final = "cluster:raft_problem:active"
+"""One of the recording rules of version 0.10.0. It shows that Prometheus has loaded them."""
 
 
 class _Answer(Struct, Generic[_T]):
@@ -50,6 +47,7 @@ class _Rule(Struct):
 
 class _Group(Struct):
     rules: list[_Rule]
+    file: str = ""
 
 
 class _Groups(Struct):
@@ -84,13 +82,11 @@ class Prometheus(HttpServer):
 
     def why_not_firing(self) -> str:
         """Return why the rule of the test alert does not fire, and what to do next."""
-        rules = self._queries()
-        needed = {TEST_ALERT.alert, *re.findall(r"\w+:\w+:\w+", rules.get(TEST_ALERT.alert, ""))}
-        if needed <= rules.keys():
+        if TEST_ALERT.alert in self._queries():
             return f"the rule does not fire. See {self.url}/rules"
         return (
-            "a rule file is missing in Prometheus. Load all rules that 'raft-exporter rules' writes, "
-            "and check that the user of Prometheus can read them and their folder"
+            "the rules are missing in Prometheus. Load the file that 'raft-exporter rules' writes, "
+            "and check that the user of Prometheus can read the file and its folder"
         )
 
     def alertmanagers(self) -> list[str]:
@@ -130,12 +126,21 @@ class Prometheus(HttpServer):
         queries = self._queries()
         return LoadedRules(labels, _identity(queries), need_inhibition(queries))
 
+    def files_with_recording_rules(self) -> list[str]:
+        """Return the loaded files that have the recording rules of version 0.10.0.
+
+        Those rules read metrics that the sidecars do not export, so their series hide problems.
+        """
+        return [group.file for group in self._groups() if any(rule.name == _RECORDED for rule in group.rules)]
+
     def _queries(self) -> dict[str, str]:
         return {rule.name: rule.query for rule in self._rules()}
 
     def _rules(self) -> list[_Rule]:
-        groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
-        return [rule for group in groups for rule in group.rules]
+        return [rule for group in self._groups() for rule in group.rules]
+
+    def _groups(self) -> list[_Group]:
+        return self.json("/api/v1/rules", _Answer[_Groups]).data.groups
 
     def _series(self, query: str) -> list[dict[str, str]]:
         return [each.metric for each in self.json("/api/v1/query", _Answer[_Vector], query=query).data.result]
@@ -143,5 +148,5 @@ class Prometheus(HttpServer):
 
 def _identity(queries: dict[str, str]) -> set[str]:
     """Return the labels by which the rules distinguish clusters."""
-    grouping = _GROUPING.search(queries.get(TEST_ALERT.alert, "") + queries.get(_EARLIER_GROUPING, ""))
+    grouping = _GROUPING.search(queries.get(TEST_ALERT.alert, ""))
     return set(grouping[1].split(", ")) if grouping else {"cluster", "namespace"}

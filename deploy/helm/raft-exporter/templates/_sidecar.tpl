@@ -41,16 +41,6 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
     - name: raft-exporter
       containerPort: 19641
   {{- /* No probes: one that fails makes the pod unready. */}}
-  {{- /* Versions before 0.5.0 have no restart time. Unless the tag rules them out, the hook asks the program. */}}
-  {{- if not (regexMatch `:v?(0\.([5-9]|[1-9][0-9]+)|[1-9][0-9]*\.[0-9]+)\.[0-9]+[^/]*$` .image) }}
-  lifecycle:
-    preStop: # without a restart time, mute the alerts about this node until its new pod is online, for at most 10 minutes
-      exec:
-        command:
-          - sh
-          - -c
-          - raft-exporter run --help | grep -q -e --restart-time || exec raft-exporter maintenance start --wait 20s --for 10m --author kubernetes
-  {{- end }}
   resources:
     {{- if .resources }}
     {{- toYaml .resources | nindent 4 }}

@@ -1,10 +1,8 @@
 {{/*
-The values in `site`, with the labels that identify a cluster as `identity`, as JSON. `helm upgrade --reuse-values` of an
-older release has no `site`.
+The values in `site`, with the labels that identify a cluster as `identity`, as JSON.
 */}}
 {{- define "raft-exporter.site" -}}
-{{- $site := deepCopy (.Values.site | default (dict "keepLabels" (list "namespace"))) }}
-{{- $_ := set $site "clusterLabel" ($site.clusterLabel | default "cluster") }}
+{{- $site := deepCopy .Values.site }}
 {{- set $site "identity" (prepend ($site.keepLabels | default list) $site.clusterLabel | uniq) | toJson }}
 {{- end }}
 
@@ -21,37 +19,35 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
   {{- $expr = $expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) | replace "SELECTOR" . }}
 {{- end }}
 {{- $_ := set $rule "expr" $expr }}
-{{- if $rule.alert }}
-  {{- $place := "" }}
-  {{- range rest $site.identity }}
-    {{- $place = print $place "{{with $labels." . "}}{{.}}/{{end}}" }}
+{{- $place := "" }}
+{{- range rest $site.identity }}
+  {{- $place = print $place "{{with $labels." . "}}{{.}}/{{end}}" }}
+{{- end }}
+{{- $place = print $place "{{or $labels." $site.clusterLabel " `Raft`}}" }}
+{{- range $name, $text := $rule.annotations }}
+  {{- $_ := set $rule.annotations $name (replace "{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}" $place $text) }}
+{{- end }}
+{{- with $site.runbookUrl }}
+  {{- $_ := set $rule.annotations "runbook_url" (print (ternary . (trimSuffix "/" .) (contains "?" .)) "#" (lower $rule.alert)) }}
+{{- end }}
+{{- with $site.grafanaUrl }}
+  {{- $parts := splitn "?" 2 . }}
+  {{- $url := print (trimSuffix "/" $parts._0) "/d/raft-cluster?" }}
+  {{- with $parts._1 }}{{ $url = print $url . "&" }}{{ end }}
+  {{- $url = print $url "from=now-1h" }}
+  {{- $url = print $url "{{ with $labels." $site.clusterLabel " }}&var-cluster={{ urlquery . }}{{ end }}" }}
+  {{- if has "namespace" $site.identity }}
+    {{- $url = print $url "{{ with $labels.namespace }}&var-namespace={{ urlquery . }}{{ end }}" }}
   {{- end }}
-  {{- $place = print $place "{{or $labels." $site.clusterLabel " `Raft`}}" }}
-  {{- range $name, $text := $rule.annotations }}
-    {{- $_ := set $rule.annotations $name (replace "{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}" $place $text) }}
-  {{- end }}
-  {{- with $site.runbookUrl }}
-    {{- $_ := set $rule.annotations "runbook_url" (print (ternary . (trimSuffix "/" .) (contains "?" .)) "#" (lower $rule.alert)) }}
-  {{- end }}
-  {{- with $site.grafanaUrl }}
-    {{- $parts := splitn "?" 2 . }}
-    {{- $url := print (trimSuffix "/" $parts._0) "/d/raft-cluster?" }}
-    {{- with $parts._1 }}{{ $url = print $url . "&" }}{{ end }}
-    {{- $url = print $url "from=now-1h" }}
-    {{- $url = print $url "{{ with $labels." $site.clusterLabel " }}&var-cluster={{ urlquery . }}{{ end }}" }}
-    {{- if has "namespace" $site.identity }}
-      {{- $url = print $url "{{ with $labels.namespace }}&var-namespace={{ urlquery . }}{{ end }}" }}
-    {{- end }}
-    {{- $_ := set $rule.annotations "dashboard_url" $url }}
-  {{- end }}
-  {{- range $name, $value := $site.alertLabels }}
-    {{- if regexMatch "^raft_(check|peer|member|override|title|text|step|more|resolution|url)$" $name }}
-      {{- fail (printf "site.alertLabels: the rules use the label %s: choose another name" $name) }}
-    {{- else if not (has $name (append $site.identity "job")) }}
-      {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
-    {{- else if $value }}
-      {{- include "raft-exporter.addDefaultLabel" (dict "rule" $rule "name" $name "value" $value) }}
-    {{- end }}
+  {{- $_ := set $rule.annotations "dashboard_url" $url }}
+{{- end }}
+{{- range $name, $value := $site.alertLabels }}
+  {{- if regexMatch "^raft_(check|peer|member|override|title|text|step|more|resolution|url)$" $name }}
+    {{- fail (printf "site.alertLabels: the rules use the label %s: choose another name" $name) }}
+  {{- else if not (has $name (append $site.identity "job")) }}
+    {{- $_ := set $rule.labels $name (replace "{" `{{ "{" }}` $value) }}
+  {{- else if $value }}
+    {{- include "raft-exporter.addDefaultLabel" (dict "rule" $rule "name" $name "value" $value) }}
   {{- end }}
 {{- end }}
 {{- end }}

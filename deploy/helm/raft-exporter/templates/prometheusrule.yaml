@@ -16,11 +16,10 @@ metadata:
 spec:
   groups:
     {{- /* Read and written anew: no file is a template here, for the braces in them are Prometheus' own. */}}
-    {{- range ternary (list "raft.alerts.yml") (list "raft.rules.yml" "raft.alerts.yml") (.alertsOnly | default false) }}
-    {{- $groups := ($.Files.Get (printf "files/%s" .) | fromYaml).groups }}
+    {{- $groups := ($.Files.Get "files/raft.alerts.yml" | fromYaml).groups }}
     {{- range $groups }}
     {{- range .rules }}
-    {{- if and $withoutInhibition (hasKey $exceptions (.alert | default "")) }}
+    {{- if and $withoutInhibition (hasKey $exceptions .alert) }}
     {{- $_ := set . "expr" (printf "(\n%s\n)\n%s" (trim .expr | indent 2) (get $exceptions .alert)) }}
     {{- end }}
     {{- include "raft-exporter.adaptRule" (dict "rule" . "site" $site) }}
@@ -31,6 +30,5 @@ spec:
     {{- end }}
     {{- end }}
     {{- toYaml $groups | nindent 4 }}
-    {{- end }}
 {{- end }}
 {{- end }}

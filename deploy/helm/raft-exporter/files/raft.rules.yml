@@ -1,1 +1,0 @@
-../../../../rules/raft.rules.yml
