@@ -84,7 +84,7 @@ test-page: $(SECURED) ## Let a secured Vault lose its quorum, and judge the noti
 # The other two tiers. scripts/tiers.py lists their parts, and each part has a target below.
 
 .PHONY: test-nightly test-release
-test-nightly: with-git ## Run the nightly tier: real faults, a browser, simulations, older releases (root)
+test-nightly: with-git ## Run the nightly tier: real faults, a browser, simulations (root)
 	$(PYTHON_BIN) scripts/tiers.py nightly $(PART)
 
 test-release: with-git ## Run or continue the release tier (root, hours); PART=image runs one part

@@ -1,4 +1,7 @@
-"""The releases that this version must stay compatible with. All other files name them by their version."""
+"""The releases, which all other files name by their version.
+
+This version opens the stored data of each, and runs beside the last one.
+"""
 
 from typing import Final
 
@@ -14,10 +17,11 @@ RELEASES: Final = {
     "0.7.0": "977ca7da",
     "0.8.0": "b5375264",
     "0.9.0": "84087e5f",
+    "0.10.0": "89c4b1e3",
 }
 """The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
 
-FIRST_RELEASE, *_, LAST_RELEASE = RELEASES
+*_, LAST_RELEASE = RELEASES
 
 
 def commit_of(name: str) -> str:

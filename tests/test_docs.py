@@ -54,7 +54,7 @@ def test_every_link_has_a_target(page: Path) -> None:
 
 def test_the_readme_links_every_page_for_users_and_contributing_every_page_for_developers() -> None:
     readme, contributing = ((ROOT / name).read_text() for name in ("README.md", "CONTRIBUTING.md"))
-    for page in set(DOCS) - {ROOT / "docs" / "runbook.md"}:  # it only forwards the links of released rules
+    for page in DOCS:
         text = contributing if page.parent.name == "development" else readme
         assert f"({page.relative_to(ROOT)})" in text
 

@@ -41,7 +41,7 @@ from bench.shared.run import run
 from bench.shared.summary import finish, median_ratio, rounded, table
 from bench.shared.usage import usage
 from lab.guide import GUIDE
-from lab.releases import FIRST_RELEASE
+from lab.releases import LAST_RELEASE
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS
 from raft_exporter.runtime.errors import DemoError, RaftExporterError
@@ -409,7 +409,7 @@ def lay_out(figures: Sequence[Figure]) -> str:
     help="Seconds of each measurement of an idle sidecar or server.",
 )
 @click.option(
-    "--baseline", metavar="COMMIT", help=f"The older commit. Default: {FIRST_RELEASE}, or none with --server."
+    "--baseline", metavar="COMMIT", help=f"The older commit. Default: {LAST_RELEASE}, or none with --server."
 )
 @click.option(
     "--members",
@@ -456,7 +456,7 @@ def main(
                 raise click.ClickException(str(error)) from error
         finish(server_cost.lay_out(costs), {"n": n, "window": seconds, "variant": variant, "costs": costs})
         return
-    baseline = baseline or FIRST_RELEASE
+    baseline = baseline or LAST_RELEASE
     BUILD.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=BUILD) as home:  # on a disk, because /tmp can be in memory
         try:

@@ -153,7 +153,7 @@ def measure(baseline: Path, home: Path, interval: int | None) -> dict[str, list[
 @click.command(help=__doc__)
 @click.option("--n", default=5, show_default=True, type=click.IntRange(1), help="Number of measurements.")
 @click.option(
-    "--baseline", default=LAST_RELEASE, show_default=True, metavar="COMMIT", help="Version 0.5.0 or later."
+    "--baseline", default=LAST_RELEASE, show_default=True, metavar="COMMIT", help="The older commit."
 )
 @click.option("--scrape-interval", type=click.IntRange(1, 60), help="Seconds. Default: that of the guide.")
 def main(n: int, baseline: str, scrape_interval: int | None) -> None:

@@ -111,7 +111,7 @@ def _file_of(server):
 
 
 def _with_restart_time(text, seconds):
-    """Return a file of the docs with another restart time, or without the key, which 0.4.0 refuses."""
+    """Return a file of the docs with another restart time. 0 removes the key."""
     config = yaml.safe_load(text)
     del config["cluster"]["restart_time"]
     config["cluster"] |= {"restart_time": f"{seconds:g}s"} if seconds else {}

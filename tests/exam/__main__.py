@@ -127,10 +127,9 @@ def _schedule(exam, seed, seconds):
 def _examine(run, home, chosen, seconds, against):
     options, history, timeline = run.options, run.history, run.timeline
     exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
-    restart_time = 0.0 if options["EXPORTER"] else history.restart_time
     system = options["SYSTEM"]
     variant = replace(
-        options["SHAPE"].of(options["VARIANT"]), scraped=bool(against), restart_time=restart_time
+        options["SHAPE"].of(options["VARIANT"]), scraped=bool(against), restart_time=history.restart_time
     )
     with ExitStack() as stack:
         cluster = stack.enter_context(
@@ -218,8 +217,6 @@ def main(
     variant = chosen_variant(system, variant)
     chosen = names.replace(",", " ").split()
     try:
-        # A release before 0.8.0 refuses the flag of the write probe.
-        given = f"write_probe=0,{given}" if exporter else given
         shape = shapes.drawn(system, variant, chosen, random.Random(seed), given)
     except ValueError as error:
         raise click.UsageError(f"--shape and --steps: {error}") from error

@@ -14,8 +14,10 @@ import requests
 from prometheus_client.parser import text_string_to_metric_families
 
 from lab.raftnodes.answers import metrics_text
-from raft_exporter.demo.cluster import TOKEN, SidecarProcess
+from lab.raftnodes.cluster import Settings
+from raft_exporter.demo.cluster import TOKEN, SidecarProcess, until
 from raft_exporter.demo.ports import free_ports
+from tests.integration.scrape import PATIENCE
 
 WATCHED = ("n1", "n2")
 """The nodes that have sidecars."""
@@ -24,7 +26,7 @@ _RUN = "import sys; sys.path.insert(0, sys.argv.pop(1)); from raft_exporter.cli 
 
 _ROUTES = (
     *("/-/healthy", "/-/ready", "/sd", "/api/v1/cluster", "/api/v1/health", "/api/v1/checkup"),
-    *("/api/v1/configuration", "/api/v1/events", "/api/v1/overrides", "/api/v1/report"),
+    *("/api/v1/configuration", "/api/v1/events", "/api/v1/overrides"),
     *("/api/v1/safe-to-restart/n9", "/api/v1/safe-to-restart/n2"),
 )
 _COMMANDS = (
@@ -34,24 +36,17 @@ _COMMANDS = (
 _STATES = {"raft_up", "raft_peer_state", "raft_peer_judged_state", "raft_peer_override"}
 _CHECKS = {"peer_offline", "quorum_lost", "node_isolated"}
 """The series whose values are compared too."""
-_OF_PROBLEMS = {
-    "raft_cluster_alert",
-    "raft_cluster_check_active",
-    "raft_cluster_check_cause",
-    "raft_health_check_since_timestamp_seconds",
-}
+_OF_PROBLEMS = {"raft_cluster_alert", "raft_health_check_since_timestamp_seconds"}
 _CAUSED = {"peer_offline", "quorum_at_risk", "quorum_lost"}
 """The problems that the tests cause. A busy machine adds others, which only one version may have seen."""
 _SERIES = re.compile(r"(\S+) (\w+)\{(.*)\}")
 _SUBJECT = re.compile(r"(?:^|,)(?:raft_)?(check|peer)=([^,]*)")
-_OF_MOMENT = re.compile(r",(raft_text|raft_more|step=\w*)")
+_OF_MOMENT = re.compile(r",(raft_text|raft_more)")
 """The labels that depend on the cause and the phase of a problem."""
-_CAN_CHANGE = {"version", "cause"}
-"""The labels whose values no release has promised. ``cause`` is a sentence for people."""
-_ADDED = {"raft_missing", "raft_part_of", "raft_resolution"}
-"""The labels that a later version has added to a released series."""
 _SENTENCES = {"raft_title", "raft_text", "raft_step", "raft_more"}
 """The labels that must stay, but whose wording can change."""
+_OF_PHASE = {"raft_missing", "raft_part_of", "raft_resolution"}
+"""The labels that a series has only in some phases of a problem, so two scrapes can differ."""
 
 
 class Tee(socketserver.ThreadingUnixStreamServer):
@@ -89,8 +84,7 @@ class Version:
         ports = dict(zip(WATCHED, free_ports(len(WATCHED)), strict=True))
         others = [f"--sidecars={node}=http://127.0.0.1:{port}" for node, port in ports.items()]
         others.append(f"--sidecars=n3=http://127.0.0.1:{free_ports(1)[0]}")
-        web = {} if package.name == "0.1.0-1" else {"web": {"socket": ""}}
-        (home / "c.yml").write_text(json.dumps(web | {"reports": {"enabled": reports}}))
+        (home / "c.yml").write_text(json.dumps({"web": {"socket": ""}, "reports": {"enabled": reports}}))
         self.sidecars = {}
         for node, port in ports.items():
             flags = [f"--config={home}/c.yml", f"--observer=unix:{home / node}", f"--store={home / node}.db"]
@@ -137,12 +131,11 @@ class Version:
         return found
 
     def routes(self):
-        """Return the status and the fields of each route that this version has."""
+        """Return the status and the fields of each route."""
         found = set()
         for path in _ROUTES:
-            answer = requests.get(self.url + path, timeout=10, headers={"User-Agent": "a program"})
-            if answer.status_code != 404 or "n9" in path:
-                found |= {f"{path} status {answer.status_code}", *_fields_of_lines(path, answer.text)}
+            answer = requests.get(self.url + path, timeout=10)
+            found |= {f"{path} status {answer.status_code}", *_fields_of_lines(path, answer.text)}
         return found
 
     def commands(self, sidecars):
@@ -150,12 +143,37 @@ class Version:
         found = set()
         for command in _COMMANDS:
             words = [*command.split(), "--url", sidecars.url]
-            if self.package.name == "0.1.0-1" and words[0] == "rehearse":
-                continue  # it reads only files
             code, output = self.run(*words)
-            if self.run(words[0], "--help")[0] == 0 and (code != 2 or output):
-                found |= {f"{command} exits with {code}", *_fields_of_lines(command, output)}
+            found |= {f"{command} exits with {code}", *_fields_of_lines(command, output)}
         return found
+
+
+def beside_nodes(versions, home):
+    """Start the sidecars of some versions, and then three nodes. Return the nodes when all are online."""
+    for version in versions:
+        home.run(version)
+    until_all(versions, *(f"{node} raft_up{{}}" for node in WATCHED))
+    for node in WATCHED:
+        home.run(Tee(home.path / f"{node}.sock", [version.home / node for version in versions]))
+    cluster = home.nodes(Settings())
+    until_all(versions, *all_online(cluster))
+    return cluster
+
+
+def until_all(versions, *series):
+    """Wait until each version exports these series."""
+
+    def exported(version):
+        with suppress(requests.RequestException):
+            return version.series() >= set(series)
+        return False
+
+    for version in versions:
+        until(f"{version.package.name} exports {series}", lambda v=version: exported(v), PATIENCE)
+
+
+def all_online(cluster):
+    return [f"{at} raft_peer_state{{peer={peer},state=online}} 1" for at in WATCHED for peer in cluster.nodes]
 
 
 def missing_series(released, present):
@@ -188,7 +206,7 @@ def _comparable(labels, own_url):
     pairs = (
         key if key in _SENTENCES else f"{key}={text.replace(own_url, 'URL')}"
         for key, text in labels.items()
-        if text and key not in _CAN_CHANGE | _ADDED
+        if text and key not in {"version", *_OF_PHASE}
     )
     return ",".join(sorted(pairs))
 
@@ -201,8 +219,6 @@ def _fields_of_lines(source, text):
 
 def fields(path, value):
     """Yield the path of each field. The times in evidence exist only if something happened."""
-    if path == "/api/v1/report .sidecars":
-        return  # its keys are the sidecars that advertise an address
     if path.endswith((".confirming", ".ending")):
         return  # their entries exist only for moments, and have the fields of the active checks
     if isinstance(value, list):

@@ -1,4 +1,4 @@
-"""The names that users depend on, one per line: ``python tests/upgrade/surface.py CHECKOUT``.
+"""The names that the user docs show, one per line: ``python tests/upgrade/surface.py CHECKOUT``.
 
 CHECKOUT is a checkout of any version, with the generated pages and the OpenAPI document.
 """
@@ -9,7 +9,7 @@ import json
 import re
 import subprocess
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final, TypeAlias
 
@@ -20,6 +20,7 @@ from promql_parser import Expr
 
 Json: TypeAlias = Mapping[str, Any]
 
+_ALERTS: Final = "rules/raft.alerts.yml"
 _SCRAPED: Final = {"cluster", "job", "instance"}
 """The labels that Prometheus adds to each series."""
 
@@ -54,51 +55,52 @@ def commands(context: click.Context, *, undocumented: bool) -> Iterator[str]:
                 yield f"variable {by_name}"
 
 
-def metrics(page: str) -> Iterator[str]:
-    """Yield the metrics and their labels from docs/metrics.md. Prometheus adds ``_total`` to all counters."""
+def metrics(root: Path) -> Iterator[str]:
+    """Yield the metrics for users, and those that the alerts and dashboards read, with their labels.
+
+    An upgrade begins with the sidecars, so the rules and dashboards of a release read the next version.
+    """
+    yield from _metrics((root / "docs/metrics.md").read_text())
+    readers = [root / _ALERTS, *(root / "grafana/dashboards").glob("*.json")]
+    read = set(re.findall(r"raft_\w+", "".join(path.read_text() for path in readers)))
+    others = _metrics((root / "docs/development/rule-metrics.md").read_text())
+    yield from (each for each in others if each.split()[1] in read)
+
+
+def _metrics(page: str) -> Iterator[str]:
+    """Prometheus adds ``_total`` to all counters."""
     for name, kind, labels in re.findall(r"^\| `(\w+)` \| (\w+) \| (.*?) \|", page, re.MULTILINE):
         metric = f"metric {name.removesuffix('_total')}{'_total' if kind == 'counter' else ''}"
         yield f"{metric} {kind}"
         yield from (f"{metric} {{{label}}}" for label in re.findall(r"`(\w+)`", labels))
 
 
-def rules(texts: Sequence[str]) -> Iterator[str]:
-    """Yield the recorded series, and the alerts with their severities and labels."""
-    found = [rule for text in texts for group in yaml.safe_load(text)["groups"] for rule in group["rules"]]
-    records = {rule["record"]: promql_parser.parse(rule["expr"]) for rule in found if "record" in rule}
-    yield from (f"series {name}" for name in records)
-    for rule in found:
-        if "alert" in rule:
-            yield f"alert {rule['alert']} {rule['labels']['severity']}"
-            labels = _labels(promql_parser.parse(rule["expr"]), records)
-            added = {name for name, value in rule["labels"].items() if value} - {
-                "severity",
-                "external_cluster",
-            }
-            labels = (labels - rule["labels"].keys()) | added
-            yield from (f"alert {rule['alert']} {{{label}}}" for label in labels)
+def alerts(text: str) -> Iterator[str]:
+    """Yield the alerts of a rule file with their severities and labels."""
+    for rule in (rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"]):
+        yield f"alert {rule['alert']} {rule['labels']['severity']}"
+        added = {name for name, value in rule["labels"].items() if value} - {"severity", "external_cluster"}
+        labels = (_labels(promql_parser.parse(rule["expr"])) - rule["labels"].keys()) | added
+        yield from (f"alert {rule['alert']} {{{label}}}" for label in labels)
 
 
-def _labels(part: Expr, records: Mapping[str, Expr]) -> set[str]:
+def _labels(part: Expr) -> set[str]:
     """Return the labels that the result of an expression can have, without those of single metrics."""
     match part:
-        case promql_parser.VectorSelector(name=name) if name and ":" in name:
-            others = {key: value for key, value in records.items() if key != name}
-            return _labels(records[name], others) if name in records else set()
         case promql_parser.VectorSelector():
             return _SCRAPED
         case promql_parser.AggregateExpr(op=operator, expr=inner) if str(operator) == "topk":
-            return _labels(inner, records)
+            return _labels(inner)
         case promql_parser.AggregateExpr(modifier=modifier, param=param):
             added = {param.val} if isinstance(param, promql_parser.StringLiteral) else set()
             return added.union(modifier.labels if modifier else ())
         case promql_parser.BinaryExpr(lhs=left, rhs=right, op=operator):
-            return _labels(left, records) | (_labels(right, records) if str(operator) == "or" else set())
+            return _labels(left) | (_labels(right) if str(operator) == "or" else set())
         case promql_parser.Call(func=function, args=args):
             added = {args[1].val} if function.name == "label_replace" else set()
-            return added.union(*(_labels(each, records) for each in args))
+            return added.union(*map(_labels, args))
         case promql_parser.ParenExpr(expr=inner) | promql_parser.SubqueryExpr(expr=inner):
-            return _labels(inner, records)
+            return _labels(inner)
     return set()
 
 
@@ -146,8 +148,8 @@ def surface(root: Path, main: click.Command, *, undocumented: bool = False) -> s
     context = click.Context(main, info_name="raft-exporter", auto_envvar_prefix="RAFT_EXPORTER")
     return {
         *commands(context, undocumented=undocumented),
-        *metrics("".join(path.read_text() for path in (root / "docs").rglob("*metrics.md"))),
-        *rules([path.read_text() for path in (root / "rules").rglob("*.yml")]),
+        *metrics(root),
+        *alerts((root / _ALERTS).read_text()),
         *api(json.loads((root / "raft_exporter/web/static/openapi.json").read_text())),
     }
 

@@ -1,9 +1,9 @@
-"""A Go program that compiles and works with the observer of a release does so with this version."""
+"""A Go program that compiles and works with the observer of the last release does so with this version."""
 
 import pytest
 
 from lab.programs import find
-from lab.releases import RELEASES
+from lab.releases import LAST_RELEASE
 from tests.observer.go_module import SERVICE, TAG, heartbeats, service_with
 
 pytestmark = pytest.mark.parametrize("tags", ["", TAG])
@@ -20,6 +20,5 @@ def test_the_program_works_with_this_version(tags):
 
 
 @pytest.mark.part("other")
-@pytest.mark.parametrize("release", RELEASES)
-def test_the_program_works_with_each_release(tags, release, released, tmp_path):
-    assert heartbeats(service_with(released(release), tmp_path), tags) > 0
+def test_the_program_works_with_the_last_release(tags, released, tmp_path):
+    assert heartbeats(service_with(released(LAST_RELEASE), tmp_path), tags) > 0

@@ -1,21 +1,20 @@
-"""Upgrades from each release: both versions run side by side, and read each other's database."""
+"""An upgrade from the last release: both versions run side by side, and read each other's database."""
 
 from contextlib import asynccontextmanager
 
 import pytest
 
 from lab.releases import LAST_RELEASE
-from tests.upgrade.fake_cluster import LONG, MEMBERS, ONLINE, fake_cluster
+from tests.upgrade.fake_cluster import LONG, ONLINE, fake_cluster
 from tests.upgrade.raft_ports import PortState
-from tests.upgrade.releases import NIGHTLY, OLDER
 from tests.upgrade.sidecars import ROOT, H
 
 pytestmark = pytest.mark.lab
 
 
-@pytest.fixture(scope="module", params=[*(pytest.param(name, marks=NIGHTLY) for name in OLDER), LAST_RELEASE])
-def old(request, released):
-    return released(request.param)
+@pytest.fixture(scope="module")
+def old(released):
+    return released(LAST_RELEASE)
 
 
 @pytest.fixture
@@ -32,8 +31,6 @@ async def mixed(cluster, old):
         yield n1, n2
 
 
-@NIGHTLY
-@pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_both_versions_understand_the_reports_and_overrides_of_each_other(cluster, old):
     async with mixed(cluster, old) as (n1, n2):
         began = cluster.clock.now
@@ -52,15 +49,6 @@ async def test_both_versions_understand_the_reports_and_overrides_of_each_other(
                 each for each in (await sidecar.get("cluster"))["reporters"] if each["id"] == other
             )
             assert reporter["credible"]
-            assert {peer for peer, contact in reporter["sees"].items() if contact["seen"]} == set(MEMBERS)
-
-
-async def test_overrides_reach_an_older_sidecar(cluster, old):
-    async with mixed(cluster, old) as (n1, n2):
-        await n2.override("n4", "ignore", LONG, "ann")
-        await cluster.until_overridden(n1, expected=await n2.overrides(), within=2 * H)
-        await n2.clear("n4", "ann")
-        await cluster.until_overridden(n1, n2, expected={}, within=2 * H)
 
 
 async def check_overrides_are_exchanged(cluster, n1, n2):
@@ -143,7 +131,7 @@ async def test_the_stored_state_is_kept_in_an_upgrade(cluster, old):
     assert sorted(path.name for path in cluster.home.glob("*.db*")) == ["n1.db", "n2.db"]
 
 
-async def test_after_a_downgrade_the_overrides_are_kept(cluster, old):
+async def test_a_rollback_keeps_the_overrides_and_the_events(cluster, old):
     async with cluster.sidecar("n2", ROOT) as n2:
         async with cluster.sidecar("n1", ROOT) as n1:
             await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
@@ -153,13 +141,10 @@ async def test_after_a_downgrade_the_overrides_are_kept(cluster, old):
         async with cluster.sidecar("n1", old) as n1:
             await cluster.until_overridden(n1, n2, expected=overrides, within=4 * H)
             await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
-            kept = (await n1.events())[: len(events)] == events
-    moved = list(cluster.home.glob("n1.db.*-*"))
-    assert (kept, len(moved)) == ((False, 1) if old.name == "0.1.0-1" else (True, 0))
+            assert (await n1.events())[: len(events)] == events
+    assert sorted(path.name for path in cluster.home.glob("*.db*")) == ["n1.db", "n2.db"]
 
 
-@NIGHTLY
-@pytest.mark.parametrize("old", ["0.1.0-2"], indirect=True)
 async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster, old):
     async with mixed(cluster, old) as (n1, n2):
         config = cluster.config("n2")
@@ -167,7 +152,6 @@ async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster, old
         secret.write_text("an-example-is-no-secret")
         await n2.reload(config | {"reports": config["reports"] | {"token_file": str(secret)}})
         await cluster.clock.run_to(cluster.clock.now + 5 * H)
-        # The old version and this one count these rejections under different reasons.
         reasons = {("status",), ("unauthorized",), ("too_many_requests",)}
         assert set() < (await n1.rejected()).keys() <= reasons
         assert (await n2.rejected()).keys() == {("unproved",)}

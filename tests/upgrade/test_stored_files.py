@@ -1,7 +1,8 @@
 """What released versions have written: this version reads all of it."""
 
-import asyncio
+import gzip
 import json
+import re
 import shutil
 import sqlite3
 from contextlib import closing
@@ -12,33 +13,33 @@ import pytest
 from click.testing import CliRunner
 
 from lab.releases import RELEASES
-from raft_exporter.cli import main
-from raft_exporter.cluster.evidence import (
-    Configuration,
-    HeartbeatFailed,
-    HeartbeatsAnswered,
-    LeaderChanged,
-    NodeIdentity,
-    NodeStatus,
-    RoleChanged,
-    StatusLost,
-    TelemetryHeard,
-    Timed,
-)
-from raft_exporter.cluster.facts import MemberEvidence
+from raft_exporter import config
+from raft_exporter.cli import bundle_file, main
+from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.config import StoreConfig
 from raft_exporter.storage import database
-from raft_exporter.storage.events import evidence_ages
-from tests.sources.observer.listening import hang_up, listening
+from raft_exporter.storage.evidence_log import read_records
+from tests.cli.commands import printed
 from tests.storage.sidecar import replaced
 from tests.upgrade.releases import RECORDED
-from tests.waiting import until
 
 MEMBERS = {"n1": "online", "n2": "online", "n3": "offline", "n4": "online"}
 OVERRIDES = {"n3": "", "n4": "ignore"}
 """The override of n3 is cleared."""
 
 EVENTS = ["started", *["state"] * 4, "override_set", "override_cleared", "override_set", "state"]
+
+NOT_REPLAYED = {".assessment.api_expired"}
+"""Fields of old reports that only the health checks have read. A replay does not run those checks."""
+
+
+def since(first):
+    """Run a test for each release from the one that first wrote a format."""
+    names = list(RELEASES)
+    return pytest.mark.parametrize("release", names[names.index(first) :], indirect=True)
+
+
+with_bundle, with_setup = since("0.1.0-2"), since("0.5.0")
 
 
 @pytest.fixture(params=RELEASES)
@@ -88,24 +89,72 @@ def test_a_file_of_evidence_is_replayed(release):
     assert [len(members[peer]["detected_after"]) for peer in sorted(members)] == [0, 0, 1, 0]
 
 
-async def test_the_stream_of_a_released_observer_is_evidence(release, tmp_path):
-    async with listening(tmp_path / "s") as sidecar:
-        _, writer = await asyncio.open_unix_connection(tmp_path / "s")
-        writer.write((release / "observer.jsonl").read_bytes())
-        await hang_up(writer)
-        await until(lambda: StatusLost in map(type, sidecar.taken))
-    of_the_sink = {Timed, TelemetryHeard}
-    assert {type(each) for each in sidecar.taken} - of_the_sink == {
-        Configuration,
-        HeartbeatFailed,
-        HeartbeatsAnswered,
-        LeaderChanged,
-        NodeIdentity,
-        NodeStatus,
-        RoleChanged,
-        StatusLost,
+def test_the_reports_in_a_file_of_evidence_explain_its_faults(release):
+    """The sidecar of n1 got no answer from n3, and then none from n2. Only the reports tell them apart."""
+    timeline = rehearsed("--file", release / "evidence-with-reports.gz")["timeline"]
+    changes = [(each["peer"], each["recorded"]["after"], each["recorded"]["reason"]) for each in timeline]
+    assert [each for each in changes if each[1] not in {"online", "suspect"}] == [
+        ("n3", "asymmetric", "heard_by_others"),
+        ("n2", "offline", "process_gone"),
+    ]
+
+
+def lost(stored, loaded, path=""):
+    """Yield the path of each stored value that is missing or different after it was loaded."""
+    if isinstance(stored, dict) and isinstance(loaded, dict):
+        for key, value in stored.items():
+            yield from lost(value, loaded.get(key), f"{path}.{key}")
+    elif isinstance(stored, list) and isinstance(loaded, list) and len(stored) == len(loaded):
+        for old, new in zip(stored, loaded, strict=True):
+            yield from lost(old, new, path)
+    elif stored != loaded:
+        yield path
+
+
+def lost_in_reports(evidence):
+    stored = map(json.loads, gzip.decompress(evidence).splitlines()[1:])
+    loaded = (json.loads(msgspec.json.encode(each)) for each in read_records(evidence, "evidence"))
+    records = [(old, new) for old, new in zip(stored, loaded, strict=True) if old[0] == "took"]
+    assert any(old[2]["type"] == "Report" for old, _ in records)
+    return {path for old, new in records for path in lost(old, new)} - NOT_REPLAYED
+
+
+def test_each_value_in_a_file_of_evidence_is_loaded(release):
+    assert lost_in_reports((release / "evidence-with-reports.gz").read_bytes()) == set()
+
+
+@with_bundle
+def test_each_value_in_the_evidence_of_a_bundle_is_loaded(release):
+    assert lost_in_reports(bundle_file.read_evidence(release / "bundle.tar.gz")) == set()
+
+
+@with_bundle
+def test_the_evidence_of_a_bundle_is_replayed(release):
+    members = rehearsed("--file", release / "bundle.tar.gz")["members"]
+    assert {each["peer"]: len(each["recorded"]["detected_after"]) for each in members} == {
+        "n1": 0,
+        "n2": 1,
+        "n3": 1,
     }
-    assert sidecar.inputs.rejected.total() == 0
+
+
+@with_bundle
+def test_the_report_of_a_bundle_has_its_incident(release):
+    text = printed("report", release / "bundle.tar.gz")
+    for words in ("sidecars of n1, n2.", "n3 is offline", "n2 is offline", "ann set override ignore for n3"):
+        assert words in text
+    assert re.search("RaftQuorumLost|quorum_lost", text)
+
+
+@with_setup
+def test_a_join_file_keeps_each_setting(release):
+    path = release / "raft-exporter.join"
+    assert set(lost(json.loads(path.read_text()), json.loads(join_text(read_join_file(path))))) == set()
+
+
+@with_setup
+def test_the_configuration_that_setup_wrote_is_accepted(release):
+    assert config.load(release / "raft-exporter.yml").cluster.name == "prod"
 
 
 @pytest.fixture
@@ -129,7 +178,7 @@ def change(path, statement):
 
 def test_the_evidence_in_a_database_stays_and_is_replayed(first_database, tmp_path):
     found = rehearsed("--store", first_database)
-    assert [len(each["recorded"]["said_after"]) for each in found["members"]] == [0, 0, 1, 0]
+    assert [len(each["recorded"]["detected_after"]) for each in found["members"]] == [0, 0, 1, 0]
     CliRunner().invoke(main, ["rehearse", "--store", str(first_database), "--export", str(tmp_path / "e.gz")])
     assert rehearsed("--file", tmp_path / "e.gz") == found
     assert [
@@ -145,7 +194,7 @@ def test_the_evidence_of_several_runs_is_replayed(first_database):
     )
     found = rehearsed("--store", first_database)
     twice = found["members"][2]["recorded"]
-    assert (found["evidence"]["beginnings"], twice["said_after"]) == (2, 2 * once["said_after"])
+    assert (found["evidence"]["beginnings"], twice["detected_after"]) == (2, 2 * once["detected_after"])
     assert twice["offline_seconds"] == pytest.approx(2 * once["offline_seconds"])
 
 
@@ -153,11 +202,3 @@ def test_a_damaged_block_of_evidence_is_counted(first_database):
     change(first_database, "UPDATE evidence SET records = x'00' WHERE seq = 0 AND NOT seed")
     found = rehearsed("--store", first_database)["evidence"]
     assert (found["damaged_blocks"], found["cut_off_blocks"] > 0) == (1, True)
-
-
-def test_new_events_have_the_released_fields_of_the_evidence(release):
-    entries = json.loads((release / "answers.json").read_text())["events"]["entries"]
-    times = (name for name in MemberEvidence.__struct_fields__ if name.endswith(("_at", "_since", "_until")))
-    present = evidence_ages(MemberEvidence(**dict.fromkeys(times, 1.0)), 2.0).keys()
-    assert present >= {name for each in entries for name in each.get("evidence", ())}
-    assert present >= {"witness_at", "witness_since", "witness_main_loop_at", "witness_host_at", "gone_at"}

@@ -1,0 +1,18 @@
+# Written by raft-exporter setup, which never changes it again. Relative paths start at this file.
+cluster:
+  name: "prod"
+  restart_time: 5m # a server that is back within this time does not notify
+node:
+  data_dir: /opt/vault/data # to report a full disk
+  api:
+    url: https://127.0.0.1:8200
+    token_file: node.token # read-only
+    tls:
+      ca_file: ca.pem
+web:
+  listen: [":19641"] # for Prometheus and the other sidecars
+  token_file: web.token # with it, each host can end a maintenance
+reports:
+  token_file: sidecars.secret # the same on all hosts
+store:
+  path: /var/lib/raft-exporter/raft-exporter.db
