@@ -23,11 +23,6 @@ from raft_exporter.runtime.unix_socket import SOCKET
 
 DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
 DEFAULT_LISTEN = ":19641"
-EARLIER_LISTEN = ":9641"
-"""The default address of the first release.
-
-Scrape jobs, probes and ``reports.url`` settings that were written for that release still use it.
-"""
 _CHECK: Final = "the name of a health check or of its alert"
 
 
@@ -296,8 +291,7 @@ class WebConfig(Struct, frozen=True):
         Meta(
             min_length=1,
             description="Addresses to listen on. ':port' means all addresses, port 0 a free port. Prometheus "
-            f"and the other sidecars must be able to connect. Default: '{DEFAULT_LISTEN}', and "
-            f"'{EARLIER_LISTEN}' if that port is free.",
+            f"and the other sidecars must be able to connect. Default: '{DEFAULT_LISTEN}'.",
         ),
     ] = None
     socket: Annotated[

@@ -18,7 +18,7 @@ from aiohttp import web
 from aiohttp.http import HttpProcessingError
 
 from raft_exporter.config.addresses import parse_listen_address
-from raft_exporter.config.schema import DEFAULT_LISTEN, EARLIER_LISTEN
+from raft_exporter.config.schema import DEFAULT_LISTEN
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, system_reason
 from raft_exporter.runtime.logs import event
@@ -82,16 +82,11 @@ class WebServer:
     async def listen(self, addresses: Sequence[str] | None, path: str | None = "") -> None:
         """Listen on the addresses and on the Unix socket ``path``. StartError if one is not available.
 
-        None stands for the default addresses, and for the default socket, which is optional. An empty path
+        None stands for the default address, and for the default socket, which is optional. An empty path
         means no socket. Clients wait until :meth:`serve` is called.
         """
         for text in (DEFAULT_LISTEN,) if addresses is None else addresses:
             self._sockets += await _bind(text)
-        if addresses is None:
-            try:
-                self._sockets += await _bind(EARLIER_LISTEN)
-            except StartError as error:
-                event(_log, logging.INFO, "not listening on the old default port", error=error)
         if path is None:
             try:
                 self._sockets.append(_bind_path(unix_socket.SOCKET))

@@ -146,23 +146,11 @@ async def test_an_unavailable_address_is_an_error(site, reason):
     assert str(failed.value) == f"web.listen: can't listen on {wrong}: {os.strerror(reason)}"
 
 
-async def test_the_default_is_ipv4_and_ipv6_and_the_earlier_port_if_it_is_free(site, monkeypatch):
-    with socket.create_server((HOST, 0)) as free, socket.create_server((HOST, 0)) as taken:
-        ports = [each.getsockname()[1] for each in (free, taken)]
-        free.close()
-        monkeypatch.setattr(server, "DEFAULT_LISTEN", ":0")
-        monkeypatch.setattr(server, "EARLIER_LISTEN", f":{ports[0]}")
-        await site.server.listen(None, "")
-        await site.server.serve(None)
-        hosts = [url.rpartition(":")[0] for url in site.server.urls]
-        assert hosts == 2 * ["http://0.0.0.0", "http://[::]"]
-        assert [url.endswith(f":{ports[0]}") for url in site.server.urls] == [False, False, True, True]
-        other = Site()
-        monkeypatch.setattr(server, "EARLIER_LISTEN", f":{ports[1]}")
-        await other.server.listen(None, "")
-        await other.server.serve(None)
-        assert len(other.server.urls) == 2
-        await other.server.close()
+async def test_the_default_is_one_port_on_ipv4_and_ipv6(site, monkeypatch):
+    monkeypatch.setattr(server, "DEFAULT_LISTEN", ":0")
+    await site.server.listen(None, "")
+    await site.server.serve(None)
+    assert [url.rpartition(":")[0] for url in site.server.urls] == ["http://0.0.0.0", "http://[::]"]
 
 
 async def test_an_unknown_host_name_is_an_error(site):
