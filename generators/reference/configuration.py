@@ -94,8 +94,7 @@ $ raft-exporter run --config raft-exporter.yml
 - The file is YAML without anchors, aliases and tags. Put IPv6 addresses in quotes: `"[::1]:7000"`.
 - Flags and environment variables override the file. In the variable of a repeatable flag, separate the values
   with commas or spaces: `RAFT_EXPORTER_RUN_PEER=n2=10.0.0.2:7000,n3=10.0.0.3:7000`.
-- Relative paths are relative to the file. If a file exists only in the working directory, the sidecar uses
-  that one. `~` is the home directory of the sidecar's user.
+- Relative paths are relative to the file. `~` is the home directory of the sidecar's user.
 - The column "value" uses these types. A *name* has 1 to 256 characters, without control characters. A *URL*
   starts with `http://` or `https://`, and contains no user name. A *field* is
   a path of keys and list positions, such as `raft.peers.0`.

@@ -75,11 +75,7 @@ _ANOTHER_PEER: Final = re.compile(r"=.*:[0-9]")
 
 
 def load(path: Path) -> Config:
-    """Read a configuration file.
-
-    A relative path in the configuration is resolved against the configuration file's folder. If the named
-    file exists only in the working directory, that file is used instead.
-    """
+    """Read a configuration file. Its relative paths are resolved against its folder."""
     config = parse(read_text(path, Faults(str(path))), str(path))
     return _with_paths(config, path.absolute().parent)
 
@@ -96,10 +92,8 @@ def parse(text: str, source: str) -> Config:
 def _with_paths(struct: _S, folder: Path) -> _S:
     """Return a section of the configuration with its relative paths resolved against ``folder``.
 
-    A path is left unchanged in two cases:
-
-    - The file exists in the working directory, but not in ``folder``.
-    - The key is ``token_file``, and the file does not exist in ``folder``.
+    A ``token_file`` that may be the token itself stays relative. Error messages show absolute paths, but hide
+    relative ones, so this keeps the token out of the messages.
     """
     changes: dict[str, object] = {}
     for field in fields_of(type(struct)):
@@ -108,10 +102,10 @@ def _with_paths(struct: _S, folder: Path) -> _S:
             changes[field.name] = _with_paths(value, folder)
         elif isinstance(value, str) and any(each in (FILE, DIRECTORY) for each in unwrap(field.type)[1]):
             path = str(folder / value)
-            # If a token_file does not exist, the user may have entered the token itself in place of a path.
-            # Error messages show absolute paths, but hide relative ones. So the value stays relative, which
-            # keeps the token out of the messages.
-            if os.path.exists(path) or not (field.name == "token_file" or os.path.exists(value)):
+            # The name of a file in the working directory is no token. If it stayed relative, the sidecar
+            # would read that file.
+            names_a_file = os.path.exists(path) or os.path.exists(value)
+            if names_a_file or field.name != "token_file":
                 changes[field.name] = path
     return replace(struct, **changes)
 

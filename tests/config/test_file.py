@@ -384,21 +384,22 @@ def test_load_reports_a_missing_file_and_a_directory(tmp_path):
 
 def test_relative_paths_are_relative_to_the_file(tmp_path, monkeypatch):
     folder, elsewhere = tmp_path / "etc", tmp_path / "elsewhere"
-    for name in ("etc/token", "elsewhere/token", "elsewhere/ca.pem"):
+    for name in ("etc/token", "elsewhere/token", "elsewhere/ca.pem", "elsewhere/node.token"):
         (tmp_path / name).parent.mkdir(exist_ok=True)
         (tmp_path / name).touch()
     (folder / "f.yaml").write_text(
         "web: {token_file: token, config_file: /web.yml}\n"
         "reports: {token_file: hunter2, tls: {ca_file: ca.pem, cert_file: ~/n1.pem}}\n"
         "store: {path: raft.db}\n"
-        "node: {data_dir: data}"
+        "node: {data_dir: data, api: {token_file: node.token}}"
     )
     monkeypatch.chdir(elsewhere)
     monkeypatch.setenv("HOME", "/home/ann")
     found = config.load(Path("../etc/f.yaml"))
     assert Path(found.web.token_file).samefile(folder / "token")
     assert found.web.config_file == "/web.yml"
-    assert found.reports.tls.ca_file == "ca.pem"  # it exists only in the working directory
+    assert found.reports.tls.ca_file == f"{elsewhere}/../etc/ca.pem"
+    assert found.node.api.token_file == f"{elsewhere}/../etc/node.token"
     assert found.reports.tls.cert_file == "/home/ann/n1.pem"
     assert found.store.path == f"{elsewhere}/../etc/raft.db"
     assert found.node.data_dir == f"{elsewhere}/../etc/data"
