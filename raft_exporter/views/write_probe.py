@@ -16,14 +16,6 @@ from raft_exporter.views.times import duration
 _NAME: Final = "write probe"
 _SEE_STATUS: Final = "raft-exporter status shows whether writes through the other servers work"
 _TURN_ON: Final = "a hung disk in an idle cluster can go unnoticed: run raft-exporter setup --write-probe"
-_SHARED_KEY: Final = Check(
-    "own probe key",
-    None,
-    NOT_USED,
-    "the policy allows only one key for all sidecars, so very slow writes can go unnoticed: with an "
-    "administrator's token, run raft-exporter setup --write-probe, or see "
-    "docs/installation.md#give-each-sidecar-its-own-key",
-)
 
 
 def write_probe_checks(
@@ -44,8 +36,6 @@ def write_probe_checks(
         yield Check(_NAME, None, "can't tell until the checks of the API pass")
     else:
         yield _result(probe, now)
-        if probe.last and probe.last.shares_key and probe.last.result is WriteResult.WORKED:
-            yield _SHARED_KEY
 
 
 def _result(probe: WriteProbe, now: float) -> Check:

@@ -30,6 +30,7 @@ from tests.systems.setup_hosts import (
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
 EACH_SYSTEM = pytest.mark.parametrize("system", ["vault", "openbao", "consul", "nomad"])
+EACH_VAULT = pytest.mark.parametrize("system", ["vault", "openbao"])
 WITH_PROBE = f"{YES} --write-probe"
 PID = "systemctl show --property MainPID --value raft-exporter"
 ITEM = {"Items": {"a": "b"}}
@@ -115,16 +116,14 @@ def test_a_new_token_can_send_the_probe_and_no_other_write(system, tmp_path):
 
 
 @EACH_SYSTEM
-def test_the_probe_is_turned_on_after_an_upgrade_and_off_before_a_downgrade(system, tmp_path):
+def test_the_probe_is_turned_on_and_off_for_running_sidecars(system, tmp_path):
     with booted(2, tmp_path, system) as machines, clusters_on(machines, tmp_path, system) as (cluster,):
-        (first, second), released = machines, released_package(tmp_path, "0.7.0")  # has no write probe
+        first, second = machines
         for host in machines:
-            host.run(f"apt install {released}")
+            host.run(INSTALL)
         first.run(YES)
         shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
         second.run(JOIN)
-        for host in machines:
-            host.run(INSTALL)
         token, count = copy_of(first, "node.token"), tokens(cluster.servers[0])
         assert "Nothing to change." in first.run(f"{YES} --export /{JOIN_FILE}")
         assert not probe_works(first, cluster)
@@ -145,13 +144,11 @@ def test_the_probe_is_turned_on_after_an_upgrade_and_off_before_a_downgrade(syst
         require_only_the_probe(first, cluster)
 
         (turn_off,) = recipe("Turn off the write probe")
-        second.run(f"{turn_off}apt install --yes --allow-downgrades {released}")
+        second.run(turn_off)
         assert "write_probe" not in api_of(second)
         first.run(f"raft-exporter setup --export /{JOIN_FILE}")
         shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
         second.run(f"systemctl reset-failed; {JOIN}")
-        assert "write_probe" not in api_of(second)
-        second.run(f"{INSTALL}systemctl reset-failed; {JOIN}")
         assert api_of(second)["write_probe"] is True
 
 
@@ -166,25 +163,37 @@ def _probe_lines(host):
     return [line for line in host.sh("raft-exporter doctor --all").stdout.splitlines() if " probe " in line]
 
 
-@pytest.mark.parametrize("system", ["vault", "openbao"])
-def test_the_shared_key_works_after_an_upgrade_and_after_a_rollback(system, tmp_path):
-    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
-        released = released_package(tmp_path, "0.8.0")
-        host.run(f"apt install {released}")
+@EACH_VAULT
+@pytest.mark.parametrize("is_upgrade", [True, False], ids=["upgrade", "rollback"])
+def test_this_version_and_the_last_release_work_with_each_others_policy(system, is_upgrade, tmp_path):
+    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system):
+        released = f"apt install --yes --allow-downgrades {released_package(tmp_path)}"
+        first, second = (released, INSTALL) if is_upgrade else (INSTALL, released)
+        host.run(first)
         host.run(WITH_PROBE)
-        host.run(INSTALL)
-        assert "own probe key" in probe_lines(host)
+        host.run(second)
+        assert "worked" in probe_lines(host)
         assert "cant_tell" not in host.run("journalctl --unit raft-exporter")
-
-        (own_keys,) = recipe("Give each sidecar its own key", "installation")
-        assert "cubbyhole/raft-exporter/+" in host.run(own_keys, "y\n")
-        assert "own probe key" not in probe_lines(host)
-        assert "Nothing to change." in host.run(own_keys)
-        require_only_the_probe(host, cluster)
-
-        host.run(f"apt install --yes --allow-downgrades {released}")
-        assert "took" not in probe_lines(host)
         assert "Nothing to change." in host.run(WITH_PROBE)
+        assert "differs" not in host.run(f"{YES} --replace token --dry-run 2>&1")
+
+
+@EACH_VAULT
+def test_setup_completes_a_stored_policy_that_allows_only_the_shared_key(system, tmp_path):
+    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
+        host.run(f"{INSTALL}{WITH_PROBE}")
+        stored = SERVER_SYSTEMS[system].policy + 'path "cubbyhole/raft-exporter" {capabilities = ["delete"]}'
+        cluster.servers[0].call("PUT", "/v1/sys/policies/acl/raft-exporter", {"policy": stored})
+        require("doctor fails", lambda: "FAIL" in "".join(_probe_lines(host)))
+        advice = " ".join(host.sh("raft-exporter doctor").stdout.split())
+        assert "can't tell: status 403" in advice
+        assert "cubbyhole/raft-exporter/+: run raft-exporter setup --write-probe" in advice
+        assert host.run("raft-exporter health").strip() == "ok"
+
+        assert "cubbyhole/raft-exporter/+" in host.run("raft-exporter setup --write-probe", "y\n")
+        assert "worked" in probe_lines(host)
+        assert "Nothing to change." in host.run(WITH_PROBE)
+        require_only_the_probe(host, cluster)
 
 
 @EACH_SYSTEM

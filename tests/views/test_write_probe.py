@@ -72,13 +72,6 @@ def test_a_late_success_shows_how_long_the_write_took():
     )
 
 
-def test_the_shared_key_gets_only_an_optional_hint():
-    result, key = checks(answered(Answer(WORKED, shares_key=True)))
-    assert (result.ok, key.ok, key.text) == (True, None, "not used")
-    assert "setup --write-probe" in key.hint
-    assert len(checks(answered(Answer(CANT_TELL, shares_key=True)))) == 1
-
-
 def test_a_probe_without_a_result_is_not_ok():
     assert [check.ok for check in checks(WriteProbe(float))] == [None]
 

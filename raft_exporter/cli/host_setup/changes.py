@@ -200,8 +200,7 @@ def _probe_rule(plan: SidecarPlan, administrator: Administrator) -> SetupChange:
             time.sleep(0.5)
 
     text = f"in {plan.system.title} at {administrator.api.url}, add this rule to the policy {POLICY}"
-    rule = plan.system.missing_probe_rule(administrator.policy or "")
-    return SetupChange(text, add, _without_comments(rule))
+    return SetupChange(text, add, _without_comments(plan.system.probe_rule))
 
 
 def _without_comments(rules: str) -> list[str]:

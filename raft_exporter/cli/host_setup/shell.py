@@ -38,7 +38,7 @@ class Administrator(NamedTuple):
 
     @property
     def can_add_probe_rule(self) -> bool:
-        """Whether the cluster has our policy without the rule for the write probe, or with only a part."""
+        """Whether the cluster has our policy without the rule for the write probe."""
         return self.policy is not None and self.rules(write_probe=True) != self.policy
 
     def rules(self, *, write_probe: bool) -> str:
@@ -47,9 +47,8 @@ class Administrator(NamedTuple):
         The rule for the write probe is added only to a new policy, or to our unchanged policy.
         """
         rules = self.system.policy if self.policy is None else self.policy
-        missing = self.system.missing_probe_rule(rules)
-        if write_probe and missing and self.system.is_our_policy(rules):
-            return f"{rules.rstrip()}\n{missing}"
+        if write_probe and self.system.lacks_probe_rule(rules) and self.system.is_our_policy(rules):
+            return f"{rules.rstrip()}\n{self.system.probe_rule}"
         return rules
 
     def add_probe_rule(self) -> None:

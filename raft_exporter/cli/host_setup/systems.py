@@ -52,6 +52,8 @@ class ServerSystem(ABC):
     """A sentence about what the write probe costs on this system, besides its Raft entries."""
     earlier_policies: tuple[str, ...] = ()
     """The read-only policies that earlier versions have created. They still work, so ``setup`` keeps them."""
+    earlier_probe_rules: tuple[str, ...] = ()
+    """The rules for the write probe that earlier versions have stored in the policy. ``setup`` keeps them."""
 
     @property
     def policy(self) -> str:
@@ -71,22 +73,22 @@ class ServerSystem(ABC):
         return _bare(rules) in map(_bare, (self.policy, *self.earlier_policies))
 
     def is_our_policy(self, rules: str) -> bool:
-        """Return whether these rules are our read-only policy, plus any parts of :attr:`probe_rule`."""
+        """Return whether these rules are our read-only policy, with or without rules for the write probe."""
+        return self.is_read_only_policy(self._without_probe_rules(rules))
+
+    def lacks_probe_rule(self, rules: str) -> bool:
+        """Return whether ``rules`` lack :attr:`probe_rule`."""
+        return _bare(self.probe_rule) not in _bare(rules)
+
+    def allows_a_write(self, rules: str) -> bool:
+        """Return whether ``rules`` contain :attr:`probe_rule`, or one of :attr:`earlier_probe_rules`."""
+        return self._without_probe_rules(rules) != _bare(rules)
+
+    def _without_probe_rules(self, rules: str) -> str:
         rules = _bare(rules)
-        for part in reversed(self.probe_rule.split("\n\n")):
-            rules = rules.removesuffix(_bare(part))
-        return self.is_read_only_policy(rules)
-
-    def missing_probe_rule(self, rules: str) -> str:
-        """Return the parts of :attr:`probe_rule` that ``rules`` lack. Empty lines separate the parts.
-
-        For example, Vault's policy of release 0.8.0 has the first part, and lacks the second.
-        """
-        return "\n\n".join(part for part in self.probe_rule.split("\n\n") if _bare(part) not in _bare(rules))
-
-    def has_probe_rule(self, rules: str) -> bool:
-        """Return whether ``rules`` contain at least one part of :attr:`probe_rule`."""
-        return self.missing_probe_rule(rules) != self.probe_rule
+        for rule in (self.probe_rule, *self.earlier_probe_rules):
+            rules = rules.replace(_bare(rule), "")
+        return rules
 
     def has_policy(self, api: ServerConnection) -> bool:
         """Return whether the token of ``api`` has the policy named raft-exporter."""
@@ -96,13 +98,10 @@ class ServerSystem(ABC):
         """Return why the write probe can't work on this server with any token. Empty if it can."""
         return ""
 
-    def send_write_probe(self, api: ServerConnection, *, shares_key: bool = False) -> None:
-        """Send the request of the write probe once. It changes no data.
-
-        With ``shares_key``, the request names the key that sidecars share if they may not use their own.
-        """
+    def send_write_probe(self, api: ServerConnection) -> None:
+        """Send the request of the write probe once. It changes no data."""
         request = self.write_request
-        path = request.path if shares_key else request.path_of("setup")
+        path = request.path_of("setup")
         answer = api.send(request.method, path, request.body)
         # A probe can succeed with an error status: Nomad's probe causes a conflict on purpose.
         if answer.status != request.status:
@@ -189,6 +188,7 @@ class _Vault(ServerSystem):
     default_address, revoke = "https://127.0.0.1:8200", "vault token revoke -accessor"
     write_request = VaultAdapter.write_request
     probe_cost = "The sidecars then write about twice as much to the audit log."
+    earlier_probe_rules = ('path "cubbyhole/raft-exporter" { capabilities = ["delete"] }',)
     _POLICY: Final = f"/v1/sys/policies/acl/{POLICY}"
 
     def identity(self, api: ServerConnection) -> list[str]:
@@ -382,7 +382,7 @@ class _Nomad(_Agent):
 
     def can_write(self, api: ServerConnection) -> bool:
         """Read our policy, which Nomad shows only to the tokens that have it."""
-        return self.has_probe_rule(str(_object(api.send("GET", self._POLICY).body).get("Rules")))
+        return self.allows_a_write(str(_object(api.send("GET", self._POLICY).body).get("Rules")))
 
     def existing_policy(self, api: ServerConnection) -> str | None:
         return _unless_missing(api, self._POLICY, "Rules")

@@ -16,13 +16,13 @@ from raft_exporter.cli.host_setup.systems import POLICY
 from raft_exporter.runtime.errors import SetupError, system_reason
 
 
-def probe_error(plan: SidecarPlan, *, shares_key: bool = False) -> SetupError | None:
+def probe_error(plan: SidecarPlan) -> SetupError | None:
     """Send one write probe with the sidecar's token, and return its error, or None if it works.
 
     The token can't read its own policy, so only this request shows whether it has the permission.
     """
     try:
-        plan.system.send_write_probe(plan.with_token, shares_key=shares_key)
+        plan.system.send_write_probe(plan.with_token)
     except SetupError as error:
         return error
     return None
@@ -63,7 +63,7 @@ def check_unused_permission(plan: SidecarPlan) -> None:
     system, administrator = plan.system, plan.administrator
     if administrator:  # the token does not exist yet, so its policy decides
         rules = administrator.rules(write_probe=False)
-        plan.token_may_write, can_write = not system.is_read_only_policy(rules), system.has_probe_rule(rules)
+        plan.token_may_write, can_write = not system.is_read_only_policy(rules), system.allows_a_write(rules)
     elif plan.token_may_write or NODE_TOKEN not in plan.files.wanted:
         return  # another warning names the token's policies, or the sidecar has no token
     else:
@@ -83,10 +83,6 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     ``setup`` can't grant the permission in that way. With ``--join``, a refusal causes only a warning.
     """
     system, token, error = plan.system, plan.files.wanted.get(NODE_TOKEN), probe_error(plan)
-    if error and error.is_refusal and system.write_request.has_own_keys:
-        error = probe_error(plan, shares_key=True)
-        if error is None and options.write_probe:
-            _plan_own_keys(plan, options)
     if error is None:
         return
     if not error.is_refusal:
@@ -105,22 +101,6 @@ def _check_token(plan: SidecarPlan, options: SetupOptions) -> None:
     plan.policy_editor = _policy_editor(
         plan, options, f"for the write probe, the token in {token.origin} needs {_permission(plan)}"
     )
-
-
-def _plan_own_keys(plan: SidecarPlan, options: SetupOptions) -> None:
-    """Plan to allow a key for each sidecar, for a token that may use only the shared key.
-
-    The probe also works with the shared key. So if ``setup`` can't change the policy, for example without an
-    administrator's token, it only adds a warning.
-    """
-    if plan.system.name in options.joined:
-        return  # with --join, ``setup`` never changes the policy
-    try:
-        plan.policy_editor = _policy_editor(plan, options, f"the token needs {_permission(plan)}")
-    except SetupError as error:
-        plan.warnings.append(
-            f"the write probe works, but all sidecars share one key, and setup can't change that: {error}"
-        )
 
 
 def _policy_editor(plan: SidecarPlan, options: SetupOptions, needs: str) -> shell.Administrator:

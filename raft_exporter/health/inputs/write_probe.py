@@ -57,17 +57,14 @@ class WriteProbeLog:
         """Record the start of a probe."""
         self._sent_at = now
 
-    def answered(
-        self, result: WriteResult, now: float, *, is_received: bool = True, shares_key: bool = False
-    ) -> None:
+    def answered(self, result: WriteResult, now: float, *, is_received: bool = True) -> None:
         """Record the result of the probe that was sent last.
 
         ``is_received`` is false if the probe failed without reaching a running, unsealed server. When a
         server receives the probes again, a new series of failures begins. For example, a server was down for
         an hour, and has no leader for 3 s after its start. That is no outage of an hour.
 
-        A success after more than ``FAILED_AFTER`` counts as a failure, unless the probe ``shares_key`` with
-        the other sidecars. It may then have waited only for their probes, which a client does not.
+        A success after more than ``FAILED_AFTER`` counts as a failure.
 
         If the server rejects the probe's token, the probe can't tell whether writes work. A rejection that is
         shorter than ``BRIEF_REFUSAL`` does not interrupt a series of failures. For example, probes fail for
@@ -78,7 +75,7 @@ class WriteProbeLog:
         if self.is_refused(now) or (is_received and not self._is_received):
             self._failing_since = None
         self._late = None
-        if result is WriteResult.WORKED and now - sent_at > FAILED_AFTER and not shares_key:
+        if result is WriteResult.WORKED and now - sent_at > FAILED_AFTER:
             result, self._late = WriteResult.FAILED, now - sent_at
         self._result, self._sent_at, self._is_received = result, None, is_received
         if result is WriteResult.WORKED:

@@ -145,7 +145,11 @@ class WriteRequest(NamedTuple):
     answer: bytes = b""
     """How the body of a successful response begins, if the status alone does not show success."""
     has_own_keys: bool = False
-    """Whether each sidecar should use its own key below ``path``. See ``probe_key.py`` for the reason."""
+    """Whether each sidecar should use its own key below ``path``.
+
+    Vault and OpenBao run the writes to one key one after the other. If five sidecars shared a token and a
+    key, and a write took 1.6 s, a probe could take 8 s, although each client gets its answer after 1.6 s.
+    """
 
     def path_of(self, key: str) -> str:
         """Return the path for a sidecar's own ``key``. On a system without such keys, that is ``path``."""

@@ -192,7 +192,7 @@ class VaultAdapter(Adapter):
         "DELETE",
         "/v1/cubbyhole/raft-exporter",
         status=204,
-        permission="delete on the paths cubbyhole/raft-exporter and cubbyhole/raft-exporter/+",
+        permission="delete on the path cubbyhole/raft-exporter/+",
         requirement="the probe needs a service token, not a batch token, and a DR secondary takes no writes",
         has_own_keys=True,
         if_limited="raise the rate limit in sys/quotas/rate-limit, or add cubbyhole/raft-exporter to "

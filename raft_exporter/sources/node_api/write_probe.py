@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import logging
 import re
+import secrets
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from http import HTTPStatus
@@ -28,7 +29,6 @@ from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import WriteRequest
 from raft_exporter.sources.node_api.client import Api, ConnectTimeoutError
-from raft_exporter.sources.node_api.probe_key import ProbeKey
 from raft_exporter.sources.node_api.throttle import PATIENT
 
 _log = logging.getLogger(__name__)
@@ -100,17 +100,13 @@ class Answer(NamedTuple):
     remedy: str = ""
     is_received: bool = True
     """False if the probe has not reached a running, unsealed server."""
-    is_forbidden: bool = False
-    """Whether the server has rejected the token, or the token lacks the permission."""
-    shares_key: bool = False
-    """Whether the probe has used the key of all sidecars, so that it may have waited for their probes."""
     took: float = 0.0
     """The seconds from the start of the probe to its result."""
 
     @property
     def is_late(self) -> bool:
         """Whether the write has worked, but so late that ``WriteProbeLog`` counts it as a failure."""
-        return self.result is WriteResult.WORKED and self.took > FAILED_AFTER and not self.shares_key
+        return self.result is WriteResult.WORKED and self.took > FAILED_AFTER
 
 
 class ProbeTarget(NamedTuple):
@@ -141,7 +137,6 @@ def judged(request: WriteRequest, answer: HttpAnswer, token: Secret | None) -> A
             f"the token must be valid, and needs {request.permission}: run raft-exporter setup "
             f"--write-probe, or see {_SEE_RECIPE}"
         )
-        return Answer(WriteResult.CANT_TELL, error, remedy, is_forbidden=True)
     elif answer.status < 500 or answer.status == HTTPStatus.NOT_IMPLEMENTED or _BY_DESIGN.search(text):
         remedy = f"{request.requirement}. Otherwise, {_TURN_OFF}"
     else:
@@ -165,7 +160,8 @@ class WriteProbe:
 
     def __init__(self, now: Callable[[], float]) -> None:
         self._now = now
-        self._key = ProbeKey()
+        self._key = secrets.token_hex(8)
+        """This sidecar's own key. It is random, because containers can have the same host name."""
         self.log = WriteProbeLog()
         self.totals = dict.fromkeys(WriteResult, 0)
         self.durations = Histogram()
@@ -189,10 +185,8 @@ class WriteProbe:
     async def _repeat(
         self, target: Callable[[], ProbeTarget], connect: Callable[[float], Awaitable[Api]]
     ) -> None:
-        patience, repeated, used = FAILED_AFTER, 0, target()
+        patience, repeated = FAILED_AFTER, 0
         while True:
-            if target().token is not used.token:
-                self._key.reset()  # the new token may have a different policy
             used = target()
             before = self.last and self.last.result
             answer = await self._probe(used, target, connect, patience)
@@ -236,7 +230,7 @@ class WriteProbe:
         """
         began = self._now()
         self.log.sent(began)
-        sent = start_once(PATIENT, self._send_to_allowed_key(used, connect))
+        sent = start_once(PATIENT, _send(used, self._key, connect))
         try:
             while not sent.done():
                 waited = self._now() - began
@@ -252,30 +246,9 @@ class WriteProbe:
         self._record(answer, now)
         return answer
 
-    async def _send_to_allowed_key(
-        self, target: ProbeTarget, connect: Callable[[float], Awaitable[Api]]
-    ) -> Answer:
-        """Send the request for this sidecar's own key, or for the shared key if the policy allows only that.
-
-        Both requests belong to one probe, so a refusal of the first one is neither counted nor logged.
-        """
-        if not target.request.has_own_keys:
-            return await _send(target, target.request.path, connect)
-        if self._key.is_due(self._now()):
-            answer = await _send(target, target.request.path_of(self._key.name), connect)
-            if answer.result is WriteResult.WORKED:
-                self._key.reset()
-            if not answer.is_forbidden:
-                return answer
-            self._key.postpone(self._now())
-        answer = await _send(target, target.request.path, connect)
-        if answer.is_forbidden:
-            self._key.reset()  # the server refuses both keys, so the cause is not an old policy
-        return answer._replace(shares_key=True)
-
     def _record(self, answer: Answer, now: float) -> None:
         before = self.last
-        self.log.answered(answer.result, now, is_received=answer.is_received, shares_key=answer.shares_key)
+        self.log.answered(answer.result, now, is_received=answer.is_received)
         self.totals[answer.result] += 1
         self.last = answer
         if answer.result is WriteResult.WORKED:
@@ -285,13 +258,13 @@ class WriteProbe:
             event(_log, level, "write probe", result=answer.result, error=answer.error)
 
 
-async def _send(target: ProbeTarget, path: str, connect: Callable[[float], Awaitable[Api]]) -> Answer:
+async def _send(target: ProbeTarget, key: str, connect: Callable[[float], Awaitable[Api]]) -> Answer:
     request = target.request
     try:
         # This timeout is only a safeguard: ``WriteProbe._probe`` cancels the request earlier. That method
         # measures the wait with a clock that stands still while the sidecar is paused.
         api = await connect(2 * _LONGEST_WAIT)
-        answer = await api.send(request.method, path, request.body, _CONNECT_TIMEOUT)
+        answer = await api.send(request.method, request.path_of(key), request.body, _CONNECT_TIMEOUT)
         return judged(request, answer, target.token)
     except NodeError as error:
         is_received = error.reason not in _NO_CONNECTION and not isinstance(error, ConnectTimeoutError)

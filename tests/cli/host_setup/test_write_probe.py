@@ -216,11 +216,28 @@ def test_a_token_can_write_only_if_the_server_confirms_it(monkeypatch, system, a
     assert SERVER_SYSTEMS[system].can_write(ServerConnection("http://127.0.0.1:1")) == can_write
 
 
+SHARED_KEY = 'path "cubbyhole/raft-exporter" {\n  capabilities = ["delete"]\n}\n'
+OWN_KEYS = 'path "cubbyhole/raft-exporter/+" {\n  capabilities = ["delete"]\n}\n'
+
+
+@pytest.mark.parametrize("system", [VAULT, SERVER_SYSTEMS["openbao"]], ids=["vault", "openbao"])
+@pytest.mark.parametrize(
+    "stored",
+    [SHARED_KEY, f"{SHARED_KEY}\n# Own keys.\n{OWN_KEYS}", OWN_KEYS + SHARED_KEY],
+    ids=["by 0.8.0", "by 0.9.0 and 0.10.0", "by 0.10.0 after a rollback"],
+)
+def test_a_stored_policy_with_the_shared_key_is_ours(system, stored):
+    rules = system.policy + stored
+    assert (system.is_our_policy(rules), system.allows_a_write(rules)) == (True, True)
+    assert system.lacks_probe_rule(rules) == (stored == SHARED_KEY)
+    assert not system.is_our_policy(rules.replace('"delete"', '"delete", "update"', 1))
+
+
 class Vault:
-    """Has the policy that release 0.8.0 writes for the write probe."""
+    """Has the policy that release 0.8.0 has stored for the write probe."""
 
     def __init__(self):
-        self.rules = f'{VAULT.policy}path "cubbyhole/raft-exporter" {{\n  capabilities = ["delete"]\n}}\n'
+        self.rules = VAULT.policy + SHARED_KEY
 
     def send(self, method, path, body=None):
         if method == "DELETE":
@@ -254,19 +271,10 @@ def test_the_option_adds_only_the_own_keys_to_the_policy_of_an_earlier_release(v
     assert run(system=VAULT, write_probe=True) == []
 
 
-@pytest.mark.parametrize("obstacle", ["set VAULT_TOKEN", "differs from ours"])
-def test_a_shared_key_that_setup_cannot_change_causes_only_a_warning(vault, monkeypatch, obstacle):
-    if obstacle == "set VAULT_TOKEN":
-        monkeypatch.delenv("VAULT_TOKEN")
-    else:
-        vault.rules += 'path "other" {}'
-    (warning,) = planned(system=VAULT, write_probe=True).warnings
-    assert ("the write probe works" in warning, obstacle in warning) == (True, True)
+def test_a_stored_policy_that_allows_the_own_keys_stays(vault):
+    vault.rules += OWN_KEYS
     assert run(system=VAULT, write_probe=True) == []
-
-
-def test_a_host_joins_a_cluster_with_the_shared_key_without_a_warning(vault):
-    found = planned(system=VAULT, joined={"vault": planned(system=VAULT).shared()}, write_probe=True)
+    found = planned(system=VAULT, write_probe=True, replace=["token"])
     assert (found.warnings, found.policy_editor) == ([], None)
 
 

@@ -68,13 +68,6 @@ def test_a_success_after_more_than_five_seconds_is_a_failure():
     assert log.state(21) == WriteProbeState(FAILED, 16, 21, took=0, late=pytest.approx(5.1))
 
 
-def test_a_late_success_works_if_the_probe_may_have_waited_for_those_of_other_sidecars():
-    log = log_of()
-    log.sent(5)
-    log.answered(WORKED, 15, shares_key=True)
-    assert log.state(16) == WriteProbeState(WORKED, 1, 1, took=10)
-
-
 def test_failures_that_a_server_receives_do_not_count_from_those_that_none_received():
     log = log_of()
     log.answered(FAILED, 0, is_received=False)

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import logging
 import re
 import socket
 import ssl
@@ -50,7 +49,7 @@ def test_the_configuration_knows_which_systems_have_a_probe():
         ("vault", 503, "Vault is sealed", FAILED, ""),
         ("consul", 500, "Raft leader not found in server lookup mapping", FAILED, ""),
         ("nomad", 500, 'variable error: encrypt: no such key "a1" in keyring', FAILED, ""),
-        ("vault", 403, "permission denied", CANT_TELL, "and cubbyhole/raft-exporter/+"),
+        ("vault", 403, "permission denied", CANT_TELL, "delete on the path cubbyhole/raft-exporter/+"),
         ("consul", 403, "ACL not found", CANT_TELL, "setup --write-probe"),
         ("nomad", 500, "rpc error: ACL token expired", CANT_TELL, "the token must be valid"),
         ("vault", 429, "rate limit quota exceeded", CANT_TELL, "add cubbyhole/raft-exporter to"),
@@ -85,12 +84,11 @@ def test_the_error_is_one_short_line_without_the_token():
 class Server:
     """Answers each probe with ``answer``, which can be an error. With None, it never answers.
 
-    An answer takes ``delay`` seconds. A policy that has ``only_shared_key`` refuses other keys at once.
+    An answer takes ``delay`` seconds.
     """
 
-    def __init__(self, answer, *, delay=0.0, only_shared_key=False):
-        self.delay, self.only_shared_key = delay, only_shared_key
-        self.paths, self.refused_at = [], []
+    def __init__(self, answer, *, delay=0.0):
+        self.delay, self.paths = delay, []
         self.answer, self.target = answer, ProbeTarget(VAULT, TOKEN, "n1")
         self.asked_at, self.open, self.most_open = [], 0, 0
 
@@ -99,9 +97,6 @@ class Server:
 
     async def send(self, _method, path, *_):
         now = round(asyncio.get_running_loop().time())
-        if self.only_shared_key and path != VAULT.path:
-            self.refused_at.append(now)
-            return answer(403, "permission denied")
         self.asked_at.append(now)
         self.paths.append(path)
         self.open += 1
@@ -229,12 +224,6 @@ async def test_the_end_of_a_hang_is_noticed_at_once():
         assert probe.log.state(13.2).result is WORKED
 
 
-async def test_a_late_success_on_the_shared_key_counts_as_working():
-    async with probing(server := Server(answer(204), delay=8, only_shared_key=True)) as probe:
-        await asyncio.sleep(14)
-        assert (probe.log.state(14).result, server.asked_at) == (WORKED, [0, 5])
-
-
 async def test_each_sidecar_keeps_a_key_of_its_own():
     servers = [Server(answer(204)) for _ in range(2)]
     for server in servers:
@@ -245,45 +234,13 @@ async def test_each_sidecar_keeps_a_key_of_its_own():
     assert re.fullmatch(r"/v1/cubbyhole/raft-exporter/[0-9a-f]{16}", first)
 
 
-async def test_the_policy_of_an_earlier_release_causes_no_warning_and_few_requests(caplog):
-    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
-        await asyncio.sleep(998)
-        assert (server.asked_at[0], set(server.pauses())) == (0, {5})
-        assert server.refused_at == [0, 5, 15, 35, 75, 155, 315, 615, 915]
-        assert (probe.totals, probe.last.shares_key) == ({WORKED: 200, FAILED: 0, CANT_TELL: 0}, True)
-    assert [each for each in caplog.records if each.levelno >= logging.WARNING] == []
-
-
-@pytest.mark.parametrize(("refused_for", "noticed_within"), [(2, 5), (12, 5), (916, 300)])
-async def test_it_returns_to_its_own_key_when_that_is_allowed(refused_for, noticed_within):
-    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
-        await asyncio.sleep(refused_for)
-        server.only_shared_key = False
-        await asyncio.sleep(noticed_within)
-        assert not probe.last.shares_key
-
-        server.only_shared_key = True  # a later brief refusal must not inherit the long pause
-        await asyncio.sleep(5)
-        server.only_shared_key = False
-        await asyncio.sleep(5)
-        assert not probe.last.shares_key
-
-
-async def test_a_new_token_tries_the_own_key_with_the_next_probe():
-    async with probing(server := Server(answer(204), only_shared_key=True)) as probe:
-        await asyncio.sleep(401)
-        server.only_shared_key, server.target = False, server.target._replace(token=Secret("new"))
-        await asyncio.sleep(5)
-        assert not probe.last.shares_key
-
-
-async def test_a_token_that_is_refused_for_both_keys_cannot_tell_and_keeps_its_own_key():
+async def test_a_refused_token_cannot_tell_until_it_gets_the_permission():
     async with probing(server := Server(answer(403, "permission denied"))) as probe:
         await asyncio.sleep(1000)
-        assert (probe.totals, len(server.paths)) == ({WORKED: 0, FAILED: 0, CANT_TELL: 11}, 22)
-        server.answer, server.paths = answer(204), []
+        assert (probe.totals, len(server.paths)) == ({WORKED: 0, FAILED: 0, CANT_TELL: 11}, 11)
+        server.answer = answer(204)
         await asyncio.sleep(300)
-        assert (probe.last.result, VAULT.path in server.paths) == (WORKED, False)
+        assert (probe.last.result, len(set(server.paths))) == (WORKED, 1)
 
 
 @pytest.mark.parametrize(
