@@ -1,13 +1,12 @@
 """``setup --tls-dir`` beside real servers, under a real systemd: a new cluster, and a running one."""
 
 import re
-import shutil
 
 import pytest
 import trustme
 import yaml
 
-from lab.machines import ROOT, booted, released_package
+from lab.machines import ROOT, booted
 from lab.waiting import require, within
 from lab.walkthrough import (
     DOCTOR,
@@ -132,10 +131,7 @@ def test_no_plain_sidecar_joins_unnoticed(tmp_path):
         first.run(f"raft-exporter setup --system consul{WITH_TLS}", "y\n")
         join_file = (first.root / JOIN_FILE).read_text()
 
-        shutil.copy(released_package(tmp_path), second.root / "root/released.deb")
-        second.run("apt install --yes ./released.deb")
-        assert "expected a complete join file" in second.sh(JOIN, join_file).stderr
-        second.run(f"apt purge --yes raft-exporter; {INSTALL}")
+        second.run(INSTALL)
         for command, answer in ((JOIN, old_join_file), (consul, "")):
             planned = second.sh(f"{command} --dry-run", answer, **first.variables)
             assert "will serve plain HTTP to anybody" in planned.stderr

@@ -29,22 +29,15 @@ class SharedSettings:
     identity: list[str]
     members: list[str]
     files: dict[str, str] = field(repr=False)
-    """The content of each file, by its name.
-
-    The sidecars' password is among them if the cluster uses TLS. Versions before 0.10.0 refuse a file with an
-    unknown name, so they can't add a sidecar without TLS. They would ignore a new field.
-    """
+    """The content of each file, by its name. With TLS, the sidecars' password is among them."""
     restart_time: Annotated[float, Meta(ge=0, le=MAX_RESTART_TIME)] | None = None
     """``cluster.restart_time``: the seconds in which a stopped server may return without a notification.
 
-    Versions before 0.7.0 write neither this field nor ``expected_voters``.
+    Join files from before 0.7.0 have neither this field nor ``expected_voters``.
     """
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
     write_probe: bool | UnsetType = UNSET
-    """True if the sidecar has the write probe. Otherwise, the file omits this field.
-
-    Versions before 0.8.0 ignore the field.
-    """
+    """True if the sidecar has the write probe. Otherwise, the file omits this field."""
 
 
 class _JoinFile(Struct):
