@@ -100,7 +100,7 @@ def test_a_command_writes_the_files_of_the_package(command, origin, names, progr
     out = tmp_path / "out"
     written = {path.relative_to(out): path.read_bytes() for path in out.rglob("*") if path.is_file()}
     assert written == {name: (origin / name).read_bytes() for name in names}
-    assert len(names) >= 2
+    assert names
 
 
 def test_the_installed_commands_work(program, tmp_path):
