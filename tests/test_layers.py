@@ -161,6 +161,7 @@ def test_all_imported_packages_are_dependencies_or_in_the_standard_library() -> 
         "aiohttp",
         "bcrypt",
         "click",
+        "cryptography",
         "markdown_it",
         "msgpack",
         "msgspec",

@@ -6,15 +6,12 @@ The health checks use this to warn before the sidecar's own certificates and CAs
 from __future__ import annotations
 
 import asyncio
-import base64
-import ipaddress
 import math
-import re
+import warnings
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import suppress
-from datetime import UTC, datetime
+from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.server_tls import ServedChain
@@ -22,17 +19,12 @@ from raft_exporter.health.inputs.certificates import SERVED_KEY, Certificate, Ce
 from raft_exporter.runtime.text import one_line
 from raft_exporter.runtime.watched_files import state_of
 
+if TYPE_CHECKING:
+    from cryptography import x509
+
 _INTERVAL: Final = 5.0
 """Seconds between two checks whether the files have changed."""
 _MAX_BYTES: Final = 4 << 20
-_PEM: Final = re.compile(rb"-----BEGIN CERTIFICATE-----([A-Za-z0-9+/=\s]+)-----END CERTIFICATE-----")
-_VERSION, _EXTENSIONS, _UTC_TIME, _DNS_NAME, _IP_ADDRESS = 0xA0, 0xA3, 0x17, 0x82, 0x87
-"""The tags that identify these parts of a certificate in its DER encoding."""
-_ALTERNATIVE_NAMES: Final = bytes((0x55, 0x1D, 0x11))
-"""The DER encoding of the id of the extension subjectAltName (2.5.29.17)."""
-_COMMON_NAME: Final = bytes((0x55, 0x04, 0x03))
-"""The DER encoding of the id of the attribute commonName (2.5.4.3)."""
-_BMP_STRING: Final = 0x1E
 _MAX_NAME: Final = 64
 
 
@@ -93,21 +85,14 @@ def read(key: str, path: str) -> CertificateFile | None:
 
 
 def _limiting(key: str, path: str, pem: bytes) -> CertificateFile | None:
-    with suppress(ValueError, IndexError):
+    with suppress(ValueError):
         choose = max if Purpose.of(key) is Purpose.CA else min
         limiting = choose(certificates_in(pem), key=lambda each: each.unix_end)
-        names = names_in(first_certificate(pem)) if Purpose.of(key) is Purpose.SERVED else ()
-        return CertificateFile(key, path, limiting, tuple(names))
+        if Purpose.of(key) is Purpose.SERVED:
+            with suppress(ValueError):  # a certificate with unreadable names still expires
+                return CertificateFile(key, path, limiting, tuple(names_in(pem)))
+        return CertificateFile(key, path, limiting)
     return None
-
-
-def first_certificate(pem: bytes) -> bytes:
-    """Return the first certificate in PEM data as DER. In a chain, that is the one whose names count.
-
-    ValueError if there is none, or if its encoding is damaged.
-    """
-    text, *_ = _PEM.findall(pem)
-    return base64.b64decode(text)
 
 
 def chain_end(pem: str) -> float:
@@ -115,71 +100,64 @@ def chain_end(pem: str) -> float:
 
     Return infinity if the chain is damaged.
     """
-    with suppress(ValueError, IndexError):
+    with suppress(ValueError):
         return min(certificate.unix_end for certificate in certificates_in(pem.encode()))
     return math.inf
 
 
 def certificates_in(pem: bytes) -> list[Certificate]:
-    """Return the certificates in PEM data. ValueError or IndexError if one is damaged."""
-    return [_validity(base64.b64decode(text)) for text in _PEM.findall(pem)]
+    """Return the certificates in PEM data. ValueError if it has none, or if one is damaged."""
+    with _parsed(pem) as certificates:
+        return [
+            Certificate(
+                each.not_valid_before_utc.timestamp(),
+                each.not_valid_after_utc.timestamp(),
+                name=_common_name(each.subject),
+            )
+            for each in certificates
+        ]
 
 
-def names_in(der: bytes) -> list[str]:
-    """Return the DNS names and IP addresses of a certificate (RFC 5280, 4.2.1.6). Empty if it is damaged."""
-    with suppress(ValueError, LookupError):
-        for _, extension in _content(dict(_signed_part(der))[_EXTENSIONS]):
-            (_, kind), *_, (_, value) = _elements(extension)
-            if kind == _ALTERNATIVE_NAMES:
-                return [
-                    name.decode().lower() if tag == _DNS_NAME else str(ipaddress.ip_address(name))
-                    for tag, name in _content(value)
-                    if tag in {_DNS_NAME, _IP_ADDRESS}
-                ]
-    return []
+def names_in(pem: bytes) -> list[str]:
+    """Return the DNS names and IP addresses of the first certificate in PEM data.
+
+    In a chain, only those names count. ValueError if a certificate is damaged.
+    """
+    from cryptography import x509  # noqa: PLC0415 - see _parsed
+
+    with _parsed(pem) as (first, *_):
+        return [
+            str(name.value).lower()
+            for extension in first.extensions
+            if isinstance(extension.value, x509.SubjectAlternativeName)
+            for name in extension.value
+            if isinstance(name, x509.DNSName | x509.IPAddress)
+        ]
 
 
-def _content(der: bytes) -> list[tuple[int, bytes]]:
-    """Return the elements inside a DER sequence."""
-    return _elements(_elements(der)[0][1])
+def is_same_certificate(pem: bytes, other: bytes) -> bool:
+    """Return whether two chains begin with the same certificate. False if one is damaged."""
+    with suppress(ValueError), _parsed(pem) as one, _parsed(other) as two:
+        return one[0] == two[0]
+    return False
 
 
-def _signed_part(der: bytes) -> list[tuple[int, bytes]]:
-    return _elements(_content(der)[0][1])
+def _common_name(subject: x509.Name) -> str:
+    names = (str(each.value) for each in subject if each.rfc4514_attribute_name == "CN")
+    return one_line(next(names, ""))[:_MAX_NAME]
 
 
-def _validity(der: bytes) -> Certificate:
-    """Return the validity of a certificate (RFC 5280, 4.1). The module ``ssl`` can't read it from a file."""
-    _serial, _algorithm, _issuer, validity, subject, *_ = (
-        value for tag, value in _signed_part(der) if tag != _VERSION
-    )
-    start, end = (_unix_time(*element) for element in _elements(validity))
-    return Certificate(start, end, name=_common_name(subject))
+@contextmanager
+def _parsed(pem: bytes) -> Iterator[list[x509.Certificate]]:
+    """Yield the certificates in PEM data. Each error of the library becomes a ValueError.
 
+    The library parses a field only when it is used, so use the certificates inside the ``with`` block.
+    """
+    from cryptography import x509  # noqa: PLC0415 - it needs 9 MB, which a sidecar without TLS saves
 
-def _common_name(subject: bytes) -> str:
-    for _, attributes in _elements(subject):
-        (_, kind), (tag, value) = _content(attributes)
-        if kind == _COMMON_NAME:
-            text = value.decode("utf-16-be" if tag == _BMP_STRING else "utf-8", errors="replace")
-            return one_line(text)[:_MAX_NAME]
-    return ""
-
-
-def _elements(der: bytes) -> list[tuple[int, bytes]]:
-    """Split DER data into its elements, and return the tag and the content of each."""
-    found, at = [], 0
-    while at < len(der):
-        tag, length, start = der[at], der[at + 1], at + 2
-        if length & 0x80:  # the other bits are the number of bytes in the length
-            start += length & 0x7F
-            length = int.from_bytes(der[at + 2 : start])
-        found.append((tag, der[start : start + length]))
-        at = start + length
-    return found
-
-
-def _unix_time(tag: int, value: bytes) -> float:
-    text = value.decode()
-    century = ("19" if text >= "50" else "20") if tag == _UTC_TIME else ""
-    return datetime.strptime(century + text, "%Y%m%d%H%M%SZ").replace(tzinfo=UTC).timestamp()
+    # The library warns of faults that TLS accepts. For example, some public CAs have the serial number 0.
+    with warnings.catch_warnings(action="ignore"):
+        try:
+            yield x509.load_pem_x509_certificates(pem)
+        except Exception as error:  # its errors have no common base class
+            raise ValueError("expected valid certificates as PEM") from error

@@ -69,9 +69,12 @@ def tls_greeting(host: str, port: int) -> TlsGreeting | None:
     with suppress(OSError, ValueError), socket.create_connection((host, port), _TIMEOUT) as plain:
         try:
             with context.wrap_socket(plain, server_hostname=host) as sock:
-                return TlsGreeting(names_in(sock.getpeercert(binary_form=True) or b""))
+                pem = ssl.DER_cert_to_PEM_cert(sock.getpeercert(binary_form=True) or b"")
         except ssl.SSLError as error:
             return TlsGreeting([]) if "ALERT" in (error.reason or "") else None
+        with suppress(ValueError):
+            return TlsGreeting(names_in(pem.encode()))
+        return TlsGreeting([])
     return None
 
 

@@ -56,9 +56,9 @@ def imported_by(*command):
 @pytest.mark.parametrize(
     ("command", "unwanted"),
     [
-        ("run", {"requests", "urllib3", "rich"}),
+        ("run", {"requests", "urllib3", "rich", "cryptography"}),
         ("rules", {"requests", "aiohttp", "rich"}),
-        ("events", {"aiohttp", "rich"}),
+        ("events", {"aiohttp", "rich", "cryptography"}),
         ("status", {"aiohttp", "raft_exporter.sources.node_api.registry"}),
     ],
 )

@@ -1,9 +1,11 @@
 """When the sidecar's own certificates expire."""
 
 import asyncio
+import ssl
 from datetime import UTC, datetime
 from pathlib import Path
 
+import certifi
 import pytest
 import trustme
 from cryptography import x509
@@ -11,7 +13,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.server_tls import ServedChain
-from raft_exporter.sources.certificate_files import CertificateFiles, read
+from raft_exporter.sources.certificate_files import CertificateFiles, certificates_in, names_in, read
 from tests.waiting import until
 
 CA = trustme.CA()
@@ -57,6 +59,38 @@ def test_a_ca_has_its_name(tmp_path):
     builder = x509.CertificateBuilder(name, name, authority.public_key(), 1, START, SOON)
     path = written(tmp_path, builder.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM))
     assert read("tls.ca_file", path).certificate.name == "Büro\\nCA"
+
+
+def changed(certificate, old, new):
+    der = ssl.PEM_cert_to_DER_cert(certificate.decode())
+    assert old in der
+    return ssl.DER_cert_to_PEM_cert(der.replace(old, new, 1)).encode()
+
+
+@pytest.mark.parametrize("serial", [b"\x00", b"\xff"], ids=["zero", "negative"])
+def test_a_ca_may_have_a_serial_number_that_is_not_positive(serial):
+    key = serialization.load_pem_private_key(CA.private_key_pem.bytes(), None)
+    name = x509.Name.from_rfc4514_string("CN=Old")
+    signed = x509.CertificateBuilder(name, name, key.public_key(), 77, START, SOON).sign(key, hashes.SHA256())
+    old = changed(signed.public_bytes(serialization.Encoding.PEM), b"\x02\x01\x4d", b"\x02\x01" + serial)
+    assert [each.name for each in certificates_in(b"# B\xfcro\n" + old + old)] == ["Old", "Old"]
+
+
+def test_the_bundle_of_the_public_cas_is_read_whole():
+    bundle = Path(certifi.where()).read_bytes()
+    assert len(certificates_in(bundle)) == bundle.count(b"BEGIN CERTIFICATE")
+
+
+def test_the_names_are_those_of_the_first_certificate_in_their_order():
+    first = CA.issue_cert("10.0.0.1", "b.example", "a@example.com", "::1").cert_chain_pems[0].bytes()
+    assert names_in(changed(first, b"b.ex", b"B.ex") + pem(SOON)) == ["10.0.0.1", "b.example", "::1"]
+    assert names_in(CA.cert_pem.bytes()) == []
+
+
+def test_names_that_are_unreadable_are_an_error_and_not_an_empty_list():
+    """Otherwise, ``setup`` would accept the certificate of a server for a sidecar."""
+    with pytest.raises(ValueError, match="expected valid certificates"):
+        names_in(changed(pem(SOON), b"\x82\x09a.example", b"\x82\x0aa.example"))
 
 
 async def test_the_served_certificate_counts_and_not_its_file(tmp_path):

@@ -21,7 +21,7 @@ from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import NodeError, SetupError, TlsFilesError
-from raft_exporter.sources.certificate_files import first_certificate, names_in
+from raft_exporter.sources.certificate_files import is_same_certificate, names_in
 from raft_exporter.sources.tls import is_plain_answer, sign_of, tls_context
 from raft_exporter.web.client import cause_of
 
@@ -76,7 +76,7 @@ def refuse_certificate_of_server(client: Content, server_names: Collection[str])
     Its key would let the sidecar act as a server. A certificate counts as a server's if it has one of the
     ``server_names``, or a name such as ``server.dc1.consul``.
     """
-    names = [name for name in names_in(_first_certificate(client)) if name not in _LOCAL_NAMES]
+    names = [name for name in _names(client) if name not in _LOCAL_NAMES]
     if name := next((name for name in names if name in server_names or _OF_A_SERVER.fullmatch(name)), None):
         raise _is_of_server(client, name)
 
@@ -94,7 +94,7 @@ def _listener(system: ServerSystem, address: str, files: Mapping[str, Content]) 
         api = ServerConnection(f"http://{address}")
         system.identity(api)
         return Listener(api, {})
-    names = names_in(certificate)
+    names = _names(certificate)
     if not names:
         raise SetupError(
             f"the certificate of https://{address} has no name (SAN), so no client can verify it: give the "
@@ -107,7 +107,7 @@ def _listener(system: ServerSystem, address: str, files: Mapping[str, Content]) 
     except TlsFilesError as error:
         if error.file == CA or CERT not in files or KEY not in files:
             raise
-    if _first_certificate(files[CERT]) == certificate:
+    if is_same_certificate(files[CERT].text.encode(), certificate.text.encode()):
         raise _is_of_server(files[CERT], api.url)
     refuse_certificate_of_server(files[CERT], names)
     return Listener(with_tls(system, api, files), files)
@@ -154,16 +154,17 @@ def _untrusted(url: str, files: Mapping[str, Content], cause: ssl.SSLCertVerific
 def _name_to_verify(url: str, files: Mapping[str, Content]) -> str | None:
     """Return a name in the listener's certificate, or None if it has none."""
     certificate = _certificate_at(url, files)
-    if not certificate or not (names := names_in(certificate)):
+    if not certificate or not (names := _names(certificate)):
         return None
     return _server_name(names, url) or urlsplit(url).hostname
 
 
-def _certificate_at(url: str, files: Mapping[str, Content]) -> bytes | None:
+def _certificate_at(url: str, files: Mapping[str, Content]) -> Content | None:
     """Return the certificate of a listener without verifying it, or None if the listener has no TLS."""
     try:
         with ServerConnection(url, _context(files, verify=False)).open() as sock:
-            return sock.getpeercert(binary_form=True) if isinstance(sock, ssl.SSLSocket) else None
+            der = sock.getpeercert(binary_form=True) if isinstance(sock, ssl.SSLSocket) else None
+            return Content(ssl.DER_cert_to_PEM_cert(der), url) if der else None
     except OSError as error:
         if is_plain_answer(error):
             return None
@@ -189,11 +190,11 @@ def _server_name(names: list[str], url: str) -> str | None:
     return next((name for name in names if name not in _LOCAL_NAMES), names[0]).replace("*", "any")
 
 
-def _first_certificate(chain: Content) -> bytes:
+def _names(chain: Content) -> list[str]:
     try:
-        return first_certificate(chain.text.encode())
+        return names_in(chain.text.encode())
     except ValueError as error:
-        raise SetupError(f"{chain.origin}: expected a certificate as PEM") from error
+        raise SetupError(f"{chain.origin}: expected a certificate as PEM, but it is damaged") from error
 
 
 def _context(files: Mapping[str, Content], *, verify: bool = True) -> ssl.SSLContext:

@@ -10,10 +10,10 @@ import re
 import ssl
 import stat
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final
+from typing import Final, TypeVar
 
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, read_pem
 from raft_exporter.cluster.evidence import Sign
@@ -24,6 +24,8 @@ from raft_exporter.runtime.errors import NodeError, SetupError, system_reason
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources import certificate_files
 from raft_exporter.sources.tls import sign_of, tls_context
+
+_T = TypeVar("_T")
 
 CERT_FILE: Final = "tls.crt"
 KEY_FILE: Final = "tls.key"
@@ -55,7 +57,11 @@ def check_folder(folder: Path, names: Sequence[str]) -> None:
             f"{folder / CA_FILE} begins with a byte order mark (BOM), which Prometheus rejects: save it "
             "without one"
         )
-    chain, authorities = (_parsed(folder / name, texts[name]) for name in (CERT_FILE, CA_FILE))
+    chain, authorities = (
+        _parsed(certificate_files.certificates_in, folder / name, texts[name])
+        for name in (CERT_FILE, CA_FILE)
+    )
+    has = _parsed(certificate_files.names_in, folder / CERT_FILE, texts[CERT_FILE])
     server = _server_context(folder)
     # One valid CA is enough, as during a rotation. In the chain, each certificate must be valid.
     if all(map(_wrong_date, authorities)):
@@ -67,7 +73,6 @@ def check_folder(folder: Path, names: Sequence[str]) -> None:
             )
     if error := _handshake(server, folder, None):
         raise SetupError(_untrusted(folder, error))
-    has = certificate_files.names_in(certificate_files.first_certificate(texts[CERT_FILE].encode()))
     if name := next(filter(_OF_A_SERVER.fullmatch, has), None):
         raise SetupError(
             f"{folder / CERT_FILE} is the certificate of a server ({one_line(name)}), and its key would let "
@@ -90,11 +95,11 @@ def folder_warnings(folder: Path) -> Iterator[str]:
         yield f"each user of this host can read {key_file}: give it the group raft-exporter, and the mode 640"
 
 
-def _parsed(path: Path, text: str) -> list[Certificate]:
-    with suppress(ValueError, IndexError):
-        if found := certificate_files.certificates_in(text.encode()):
-            return found
-    raise SetupError(f"{path}: expected certificates as PEM, but one is damaged")
+def _parsed(parse: Callable[[bytes], _T], path: Path, text: str) -> _T:
+    try:
+        return parse(text.encode())
+    except ValueError as error:
+        raise SetupError(f"{path}: expected certificates as PEM, but one is damaged") from error
 
 
 def _wrong_date(certificate: Certificate) -> str:
