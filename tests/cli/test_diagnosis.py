@@ -279,7 +279,7 @@ def test_it_names_a_changed_file_but_no_argument(doctor, tmp_path):
     assert not re.search("s3cr3t|content", "".join(lines))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 def test_a_file_replaces_the_journal(doctor, tmp_path, encoding):
     (file := tmp_path / "server.log").write_bytes(f"{TIME} first\r\npanic: bad\r\n".encode(encoding))
     lines = doctor("journal", words=["--log-file", file], works=True)
@@ -296,6 +296,7 @@ def test_a_file_replaces_the_journal(doctor, tmp_path, encoding):
         "xz": (lzma.compress(b"cause"), "xzcat"),
         "bzip2": (bz2.compress(b"cause"), "bzcat"),
         "zstd": (b"\x28\xb5\x2f\xfd\x00", "zstdcat"),
+        "UTF-16": ("cause".encode("utf-16"), "iconv"),
         "empty": (b"", "no lines"),
         "stacks": ("\n".join(STACK).encode(), "only stacks"),
     },
@@ -524,7 +525,10 @@ def test_a_recovery_long_before_the_problem_has_no_priority(doctor, tmp_path):
 def test_an_earlier_restart_does_not_displace_the_first_error(doctor, tmp_path, restarted_ago, shown):
     script = (restarted_ago, 7, "[INFO] stopped " * 12), (5, 8, "[ERROR] first " * 12)
     script += tuple((0, 8, word) for word in WORDS)
-    lines = (f"{time.time() - ago:.6f} n1 vault[{pid}]: {text}" for ago, pid, text in script)
+    now = datetime.now(UTC)
+    lines = (
+        f"{(now - timedelta(seconds=ago)).isoformat()} n1 vault[{pid}]: {text}" for ago, pid, text in script
+    )
     (file := tmp_path / "syslog").write_text("\n".join(lines))
     output = "".join(doctor(words=["--log-file", file], checks=failing(12), health=outage(0.0)))
     assert [word for word in ("first", "stopped") if f"] {word}" in output] == [shown]
@@ -539,7 +543,7 @@ def test_an_earlier_restart_does_not_displace_the_first_error(doctor, tmp_path, 
     },
 )
 def test_the_crash_of_another_program_is_no_crash_of_the_server(doctor, tmp_path, senders, text):
-    now = f"{time.time():.6f}"
+    now = datetime.now(UTC).isoformat()
     lines = [*(f"{now} n1 {each}[7]: up" for each in senders), f"{now} n1 {senders[-1]}[7]: panic: bad"]
     (file := tmp_path / "syslog").write_text("\n".join(lines))
     output = "".join(doctor(words=["--log-file", file], works=True))

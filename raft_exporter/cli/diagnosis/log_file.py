@@ -13,7 +13,6 @@ from itertools import chain, islice
 from typing import BinaryIO, Final
 
 from raft_exporter.cli.diagnosis.crashes import CRASH, CRASH_WORDS, is_stack
-from raft_exporter.cli.diagnosis.journal_forms import as_json_lines, has_long_entries
 from raft_exporter.cli.diagnosis.log_formats import Line, unwrapped
 from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ProblemTimes, ServerLog, excerpt_of
 from raft_exporter.cli.diagnosis.log_senders import END_OF_NAME, Monitored
@@ -26,9 +25,9 @@ _MAX_STACKS: Final = 1 << 30
 _PIECE: Final = 1 << 18
 """The number of bytes that are read at once. The same number is kept before a crash, and after it."""
 _LONGEST_CRASH_LINE: Final = 1 << 14
+_LONGEST_FIRST_LINE: Final = 1 << 10
 _SAMPLE: Final = 10
 """How many lines of a piece are parsed to learn its time, or who wrote it. Parsing all would be too slow."""
-_ENCODINGS: Final = {codecs.BOM_UTF16_LE: "utf-16-le", codecs.BOM_UTF16_BE: "utf-16-be"}
 _NOT_TEXT: Final = {
     b"\x1f\x8b": "a file compressed with gzip. Unpack it with zcat",
     b"\xfd7zXZ": "a file compressed with xz. Unpack it with xzcat",
@@ -37,14 +36,21 @@ _NOT_TEXT: Final = {
     b"\x04\x22\x4d\x18": "a file compressed with lz4. Unpack it with lz4cat",
     b"PK\x03\x04": "a zip archive. Unpack it with unzip -p",
     b"LPKSHHRH": "a file of the journal. Read it with journalctl --file",
+    codecs.BOM_UTF16_LE: "UTF-16. Convert it with iconv -f UTF-16 -t UTF-8",
+    codecs.BOM_UTF16_BE: "UTF-16. Convert it with iconv -f UTF-16 -t UTF-8",
 }
+_OTHER_JOURNAL_FORM: Final = re.compile(
+    rb"(?:-- .*\n)*(?:\S+ \d{4}-\d\d-\d\d [\d:.]+ \S+ (?:\[s=|.*\]: )|(?:\d{10}\.|\[ *\d+\.)\d{6}\b.*\]: "
+    rb'|__CURSOR=|(?:data: |\x1e)\{|\{\r?\n\t")'
+)
+"""Matches the start of journalctl's other forms, such as ``verbose``. They would hide each crash."""
 
 
 class LogFile:
     """The part of a log file that ``doctor`` needs for the servers in ``services``.
 
     That is its end, and the lines around the last crash, the last milestones, and the Unix time ``began``.
-    ValueError if the file is compressed, or has no line to show.
+    ValueError if the file is compressed, has an unsupported form, or has no line to show.
     """
 
     def __init__(
@@ -99,7 +105,7 @@ def _without_other_programs(pieces: Iterable[bytes], servers: Sequence[Monitored
 
 
 class _Reader:
-    """Yields a log in pieces of UTF-8, until its end or the timeout.
+    """Yields a log in pieces, until its end or the timeout.
 
     If the log is a file, and not a pipe, the reader skips its older part, except around the time ``began``.
     """
@@ -112,19 +118,18 @@ class _Reader:
         start = self._read()
         for signature, what in _NOT_TEXT.items():
             if start.startswith(signature):
-                raise ValueError(f"expected text, got {what}")
+                raise ValueError(f"expected text in UTF-8, got {what}")
+        if _OTHER_JOURNAL_FORM.match(start[:_LONGEST_FIRST_LINE]):
+            raise ValueError("can't read this output of journalctl. Use journalctl -o short-iso")
         rest = iter(self._read, b"")
         pieces: Iterator[bytes] = chain([start], rest) if start else iter(())
-        encoding = _ENCODINGS.get(start[:2])
         if self._file.seekable():
             newer = self._start_of_newer_part()
-            pieces = chain([self._around_beginning(newer) if self._began and not encoding else b""], rest)
+            pieces = chain([self._around_beginning(newer) if self._began else b""], rest)
             self._file.seek(newer)
-            if newer and not encoding:
+            if newer:
                 self._file.readline(_PIECE)
-        if encoding:
-            pieces = (text.encode() for text in codecs.iterdecode(pieces, encoding, "replace"))
-        return as_json_lines(pieces) if has_long_entries(start) else pieces
+        return pieces
 
     def _read(self) -> bytes:
         """Return the next piece, or no bytes at the end of the file or after the timeout.

@@ -19,7 +19,6 @@ TIME: Final = re.compile(r"\s*(\d{4}-\d\d-\d\dT\S+)")
 
 _LENGTH: Final = 1000
 _DAY: Final = 86_400.0
-_MONTHS: Final = ("Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec")
 _ISO: Final = r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d"
 _SENDER: Final = r" (?:[\w.-]+ )?(?P<program>[\w./@()\\-]+)"
 """Matches the host and the program in a prefix. ``journalctl --no-hostname`` leaves out the host."""
@@ -33,10 +32,6 @@ _PREFIXES: Final = (
     # such a line must have the exact form of these two, because a server's own line can look similar.
     re.compile(rf"(?:<\d+>)?(?P<time>{_ISO}\S*){_SENDER}{_PID}: ?"),
     re.compile(rf"(?:<\d+>)?(?P<time>{_ISO}(?:\.\d{{6}})?[+-]\d\d:?\d\d){_SENDER}: ?"),
-    # The prefix of journalctl --output=short-full and with-unit.
-    re.compile(rf"[^\W\d]{{2,4}}\.? (?P<time>\d{{4}}-\d\d-\d\d [\d:]{{8}} [\w+-]+){_SENDER}{_PID}?: ?"),
-    # The prefix of journalctl --output=short-unix, short-monotonic and short-delta.
-    re.compile(rf"(?:(?P<time>\d{{10}}\.\d{{6}})|\[ *\d+\.\d{{6}}[ <>*.\d]*\]){_SENDER}{_PID}?: ?"),
     # The header of RFC 5424. rsyslog puts a second space before the message.
     re.compile(
         r"(?:\d+ )?(?:<\d+>)?1 (?P<time>\d{4}-\S+|-) \S+ (?:-|(?P<program>\S+)) (?:(?P<pid>\d+)|\S+) \S+ "
@@ -50,9 +45,6 @@ _PREFIXES: Final = (
 )
 _OF_JOURNALCTL: Final = re.compile(r"(--|\u2591\u2591)( |\s*$)")
 """Matches what journalctl adds to the log: a note such as "-- Boot ... --", or an explanation of ``-x``."""
-_BEFORE_JSON: Final = re.compile(r"(?:data: |\x1e)(?=\{)")
-"""Matches the prefix of ``journalctl --output=json-sse`` and ``json-seq``."""
-_ZONE: Final = re.compile(r" [A-Za-z]+$| (?=[+-])")
 _AUDIT_TYPE: Final = re.compile(r'"type": ?"(request|response)"')
 
 
@@ -75,16 +67,14 @@ def unwrapped(text: str) -> Line:
     This removes the prefix, or the JSON wrapper, that a program such as journalctl, kubectl or Docker has
     added.
     """
-    if container := _CONTAINER.match(text) or _BEFORE_JSON.match(text):
+    if container := _CONTAINER.match(text):
         text = text[container.end() :]
     for pattern in _PREFIXES:
         if prefix := pattern.match(text):
             fields = prefix.groupdict("")
             text = text[prefix.end() :].replace("#011", "\t")  # rsyslog's escape for a tab
             line = parsed(text, _unix_time(fields["time"]), fields.get("pid", ""))
-            sender = fields.get("program", "").rpartition("/")[2]
-            program = sender.removesuffix(".service")
-            return line._replace(program=program, unit=sender if sender != program else "")
+            return line._replace(program=fields.get("program", "").rpartition("/")[2])
     match _json(text) if '"MESSAGE"' in text or text.startswith('{"log"') else None:
         case {"log": str(message), "time": str(when)}:
             return parsed(message, _unix_time(when))
@@ -147,20 +137,21 @@ def _as_text(fields: dict[str, Any]) -> str:
 
 
 def _unix_time(text: str) -> float:
-    """Return the Unix time of a timestamp of ISO 8601, syslog or journalctl, or 0 if the text is none.
+    """Return the Unix time of a timestamp of ISO 8601 or syslog, or 0 if the text is neither.
 
     A syslog timestamp is local, and has no year. The function assumes the present year, or the previous year
-    if the time would otherwise be in the future. The name of a time zone, such as CET, is taken as that of
-    this host, unless it is UTC.
+    if the time would otherwise be in the future, or does not exist, like 29 February.
     """
-    with suppress(ValueError, OverflowError):
-        if text.replace(".", "", 1).isdecimal():
-            return float(text)
-        if text[:1].isdigit():
-            return datetime.fromisoformat(_ZONE.sub("", text.replace(" UTC", "Z"))).timestamp()
-        month, day, clock = text.split()
-        now, date = time.time(), f"{_MONTHS.index(month) + 1:02}-{int(day):02}T{clock}"
-        year = time.localtime(now).tm_year
-        at = datetime.fromisoformat(f"{year}-{date}").timestamp()
-        return at if at < now + _DAY else datetime.fromisoformat(f"{year - 1}-{date}").timestamp()
+    if text[:1].isdigit():
+        with suppress(ValueError, OverflowError):
+            return datetime.fromisoformat(text).timestamp()
+        return 0.0
+    now = time.time()
+    this_year = time.localtime(now).tm_year
+    for year in (this_year, this_year - 1):
+        with suppress(ValueError):
+            # %b reads English names in each locale, as long as the program does not call setlocale.
+            at = datetime.strptime(f"{year} {text}", "%Y %b %d %H:%M:%S").timestamp()
+            if at < now + _DAY:
+                return at
     return 0.0

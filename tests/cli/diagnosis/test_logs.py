@@ -45,10 +45,6 @@ FORMS = {
     "rsyslog": lambda line: f"{ISO}.000000+00:00 n1 vault[812]: {line}".replace("\t", "#011"),
     "journalctl --no-hostname": lambda line: f"{LOCAL} vault[812]: {line}",
     "journalctl -o short-iso --no-hostname": lambda line: f"{ISO}+00:00 vault[812]: {line}",
-    "journalctl -o short-full": lambda line: f"{FULL} n1 vault[812]: {line}",
-    "journalctl -o short-full --utc": lambda line: f"Mon {ISO.replace('T', ' ')} UTC vault[812]: {line}",
-    "journalctl -o with-unit": lambda line: f"{FULL} n1 vault.service[812]: {line}",
-    "journalctl -o short-unix": lambda line: f"{AT:.6f} n1 vault[812]: {line}",
     "journalctl -x": lambda line: (
         f"{LOCAL} n1 env[812]: {line}\n\u2591\u2591 Subject: Unit failed\n-- Support:\n--"
     ),
@@ -57,11 +53,6 @@ FORMS = {
     "RFC 5424 of rsyslog": lambda line: f"<30>1 {ISO}.000000+00:00 n1 vault 812 - -  {line}",
     "RFC 5424 with data": lambda line: f'<30>1 {ISO}Z n1 vault - ID7 [a b="\\"]"][c] \ufeff{line}',
     "journalctl -o json": lambda line: json.dumps(entry(line)),
-    "journalctl -o json-seq": lambda line: f"\x1e{json.dumps(entry(line))}",
-    "journalctl -o json-sse": lambda line: f"data: {json.dumps(entry(line))}\n",
-    "journalctl -o json-pretty": lambda line: json.dumps(entry(line), indent="\t", separators=(",", " : ")),
-    "journalctl -o export": lambda line: "".join(f"{key}={value}\n" for key, value in entry(line).items()),
-    "journalctl -o verbose": lambda line: f"{FULL} [{CURSOR}]\n    PRIORITY=6\n    MESSAGE={line}",
     "kubectl --timestamps": lambda line: f"{NANO} {line}",
     "kubectl --prefix --timestamps": lambda line: f"[pod/vault-0/vault] {NANO} {line}",
     "kubelet": lambda line: f"{NANO} stderr F {line}",
@@ -69,10 +60,21 @@ FORMS = {
 }
 WITHOUT_TIME = {
     "plain": str,
-    "journalctl -o short-monotonic": lambda line: f"[  355.869312] n1 vault[812]: {line}",
-    "journalctl -o short-delta": lambda line: f"[12355.869312 <    0.000012*>] n1 vault[812]: {line}",
     "kubectl --prefix": lambda line: f"[pod/vault-0/vault] {line}",
     "Compose": lambda line: f"vault-1  | {line}",
+}
+OTHER_FORMS = {
+    "journalctl -o short-full": lambda line: f"{FULL} n1 vault[812]: {line}",
+    "journalctl -o short-full --utc": lambda line: f"Mon {ISO.replace('T', ' ')} UTC vault[812]: {line}",
+    "journalctl -o with-unit": lambda line: f"{FULL} n1 vault.service[812]: {line}",
+    "journalctl -o short-unix": lambda line: f"{AT:.6f} n1 vault[812]: {line}",
+    "journalctl -o json-seq": lambda line: f"\x1e{json.dumps(entry(line))}",
+    "journalctl -o json-sse": lambda line: f"data: {json.dumps(entry(line))}\n",
+    "journalctl -o json-pretty": lambda line: json.dumps(entry(line), indent="\t", separators=(",", " : ")),
+    "journalctl -o export": lambda line: "".join(f"{key}={value}\n" for key, value in entry(line).items()),
+    "journalctl -o verbose": lambda line: f"{FULL} [{CURSOR}]\n    PRIORITY=6\n    MESSAGE={line}",
+    "journalctl -o short-monotonic": lambda line: f"[  355.869312] n1 vault[812]: {line}",
+    "journalctl -o short-delta": lambda line: f"[12355.869312 <    0.000012*>] n1 vault[812]: {line}",
 }
 
 
@@ -91,6 +93,30 @@ def test_each_form_shows_the_crash_with_its_function_and_the_lines_before_it(for
     assert summary(found) == (CRASH, FUNCTION, BEFORE, [])
     crash = found.crashes[0]
     assert (crash.is_exact, crash.line.at) == ((True, AT) if form in FORMS else (False, 1577872801.0))
+
+
+@pytest.mark.parametrize("note", [[], ["-- Journal begins at Mon 2020-01-01. --"]], ids=["plain", "note"])
+@pytest.mark.parametrize("form", OTHER_FORMS)
+def test_another_form_of_journalctl_is_refused_with_the_form_to_use(form, note):
+    with pytest.raises(ValueError, match="Use journalctl -o short-iso"):
+        excerpt([*note, *map(OTHER_FORMS[form], [*BEFORE, CRASH, *STACK])])
+
+
+@examples(
+    "today, stamp, day",
+    {
+        "this year": ("2027-03-05", "Mar  4", "2027-03-04"),
+        "last year": ("2027-01-05", "Dec 31", "2026-12-31"),
+        "29 February": ("2028-03-01", "Feb 29", "2028-02-29"),
+        "29 February of last year": ("2029-01-05", "Feb 29", "2028-02-29"),
+        "no such day": ("2027-03-05", "Feb 29", None),
+        "another language": ("2027-11-05", "Okt  4", None),
+    },
+)
+def test_a_syslog_time_is_the_latest_that_is_not_in_the_future(monkeypatch, today, stamp, day):
+    monkeypatch.setattr(time, "time", datetime.fromisoformat(today).timestamp)
+    line = unwrapped(f"{stamp} 10:00:00 n1 vault[812]: up")
+    assert (line.text, line.at) == ("up", datetime.fromisoformat(f"{day}T10:00").timestamp() if day else 0)
 
 
 def test_a_crash_without_a_time_lies_between_its_neighbours():
@@ -117,7 +143,7 @@ def written_by(sender, lines, when=LOCAL):
     return [f"{when} vault-1 {sender}: {line}" for line in lines]
 
 
-@pytest.mark.parametrize("when", [LOCAL, FULL, f"{ISO}.000000+00:00"], ids=["short", "short-full", "rsyslog"])
+@pytest.mark.parametrize("when", [LOCAL, f"{ISO}.000000+00:00"], ids=["short", "rsyslog"])
 def test_only_the_monitored_server_counts_with_the_lines_of_the_host_about_it(when):
     lines = [*written_by("vault[812]", BEFORE, when), *written_by("nomad[900]", ["up", CRASH, *STACK], when)]
     lines += [f"{when} vault-1 {line}" for line in OF_HOST]
@@ -134,7 +160,6 @@ def test_only_the_monitored_server_counts_with_the_lines_of_the_host_about_it(wh
         "a script": (["start.sh", "nomad", "raft-exporter"], {}, ["start.sh"], False),
         "a script beside another program": (["start.sh", "cron"], {}, ["start.sh", "cron"], True),
         "only another server": (["nomad"], {}, [], False),
-        "a unit beside an agent": (["a.service", "vault"], {"units": ["a"]}, ["a.service"], False),
         "the user's service": (["orders", "consul"], {"program": "", "units": ["orders"]}, ["orders"], False),
         "an unknown server": (["orders", "consul"], {"program": ""}, ["consul"], True),
     },
@@ -142,6 +167,14 @@ def test_only_the_monitored_server_counts_with_the_lines_of_the_host_about_it(wh
 def test_it_finds_the_server_among_the_senders_or_says_that_it_cannot(senders, options, shown, is_mixed):
     log = server_log([f"{LOCAL} n1 {sender}[7]: {sender}" for sender in senders], **options)
     assert (texts(log.excerpt.last), log.is_mixed) == (shown, is_mixed)
+
+
+def test_the_unit_tells_the_server_from_an_agent_with_the_same_program():
+    entries = (
+        entry(unit) | {"SYSLOG_IDENTIFIER": "vault", "_SYSTEMD_UNIT": f"{unit}.service"} for unit in "ab"
+    )
+    log = server_log([*map(json.dumps, entries)], units=["a"])
+    assert (texts(log.excerpt.last), log.is_mixed) == (["a"], False)
 
 
 @given(st.sampled_from([*FORMS.values(), str]), st.text(st.characters(codec="ascii")))
@@ -193,13 +226,6 @@ def test_the_stacks_of_another_program_displace_no_line():
     lines = [*written_by("vault[812]", BEFORE), *written_by("nomad[900]", [CRASH, *STACK * 100])]
     found = excerpt(lines)
     assert (texts(found.last), found.crashes) == (BEFORE, [])
-
-
-@pytest.mark.usefixtures("_small_limits")
-@pytest.mark.parametrize("form", ["json-pretty", "export", "verbose"])
-def test_an_entry_with_several_lines_can_span_two_pieces(form):
-    lines = map(FORMS[f"journalctl -o {form}"], [*BEFORE * 200, CRASH, *STACK * 5, "started"])
-    assert summary(excerpt(lines)) == (CRASH, FUNCTION, BEFORE, ["started"])
 
 
 def timed(seconds, text):
