@@ -6,16 +6,15 @@ it. The file has one folder for each sidecar.
 
 from __future__ import annotations
 
-import bz2
 import codecs
-import gzip
 import io
 import lzma
 import tarfile
 import zlib
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import contextmanager, suppress
 from pathlib import Path, PurePosixPath
-from typing import Final, NamedTuple, TypeVar
+from typing import BinaryIO, Final, NamedTuple, TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -52,7 +51,8 @@ _MAX_UNPACKED: Final = 4096 * _MIB
 _MAX_ENTRIES: Final = 10_000
 _MAX_FOLDER: Final = 200
 
-_TAR_MAGIC: Final = slice(257, 262)
+_DAMAGE: Final = (tarfile.TarError, EOFError, OSError, ValueError, RecursionError, zlib.error, lzma.LZMAError)
+"""The errors that ``tarfile`` and its decompressors raise for a damaged file."""
 
 
 class Index(Struct, frozen=True):
@@ -120,11 +120,8 @@ def _folders(members: Iterable[str]) -> tuple[str, ...]:
 
 def read(path: Path, names: Collection[str]) -> Iterator[File]:
     """Yield the files of a bundle that have one of these names, in any folder. StoreError if that fails."""
-    try:
-        with path.open("rb") as file:
-            yield from _read(file, path, names)
-    except OSError as error:
-        raise StoreError(f"{path}: {system_reason(error)}") from error
+    with _opened(path) as file:
+        yield from _read(file, path, names)
 
 
 def read_evidence(path: Path) -> bytes:
@@ -132,13 +129,12 @@ def read_evidence(path: Path) -> bytes:
 
     If the file is not an archive, it is taken to be the evidence itself, and its whole content is returned.
     """
-    try:
-        with path.open("rb") as file:
-            if not _is_archive(file.peek(_MIB)):
-                return _whole(file, path)
-            files = {each.path: each for each in _read(file, path, {EVIDENCE, INDEX})}
-    except OSError as error:
-        raise StoreError(f"{path}: {system_reason(error)}") from error
+    with _opened(path) as file:
+        is_archive = _is_archive(file)
+        file.seek(0)
+        if not is_archive:
+            return _whole(file, path)
+        files = {each.path: each for each in _read(file, path, {EVIDENCE, INDEX})}
     for index in (each for each in files.values() if each.path.name == INDEX):
         for folder in index.decoded(Index, path).folders:
             if found := files.get(index.path.parent / folder / EVIDENCE):
@@ -146,7 +142,17 @@ def read_evidence(path: Path) -> bytes:
     return next((each.content for each in files.values() if each.path.name == EVIDENCE), b"")
 
 
-def _whole(file: io.BufferedReader, source: Path) -> bytes:
+@contextmanager
+def _opened(path: Path) -> Iterator[BinaryIO]:
+    """Open a file. A pipe is read into memory, because ``tarfile`` must seek to find the compression."""
+    try:
+        with path.open("rb") as file:
+            yield file if file.seekable() else io.BytesIO(_whole(file, path))
+    except OSError as error:
+        raise StoreError(f"{path}: {system_reason(error)}") from error
+
+
+def _whole(file: BinaryIO, source: Path) -> bytes:
     content = io.BytesIO()
     while piece := file.read(_MIB):
         content.write(piece)
@@ -155,52 +161,30 @@ def _whole(file: io.BufferedReader, source: Path) -> bytes:
     return content.getvalue()
 
 
-def _is_archive(start: bytes) -> bool:
-    try:
-        return _Unpacked(io.BufferedReader(io.BytesIO(start))).read(512)[_TAR_MAGIC] == b"ustar"
-    except (EOFError, OSError, zlib.error, lzma.LZMAError):
-        return False
+def _is_archive(file: BinaryIO) -> bool:
+    with suppress(*_DAMAGE, OverflowError, MemoryError):
+        return tarfile.is_tarfile(file)
+    return False
 
 
-class _Unpacked:
-    """Reads a file, and decompresses it if necessary. OverflowError if the result is too large.
-
-    Reading up to the end verifies the checksum of a compressed file.
-    """
-
-    def __init__(self, file: io.BufferedReader) -> None:
-        start = file.peek(6)
-        self._file: io.BufferedIOBase = file
-        if start.startswith(b"\x1f\x8b"):
-            self._file = gzip.GzipFile(fileobj=file)
-        elif start.startswith(b"BZh"):
-            self._file = bz2.BZ2File(file)
-        elif start.startswith(b"\xfd7zXZ"):
-            self._file = lzma.LZMAFile(file)  # noqa: SIM115 - the caller closes ``file``
-        self._count = 0
-
-    def read(self, size: int) -> bytes:
-        piece = self._file.read(size)
-        self._count += len(piece)
-        if self._count > _MAX_UNPACKED:
-            raise OverflowError(f"at most {_MAX_UNPACKED // _MIB} MiB after unpacking")
-        return piece
-
-
-def _read(file: io.BufferedReader, source: Path, names: Collection[str]) -> Iterator[File]:
-    if file.peek(4).startswith(b"PK\x03\x04"):
+def _read(file: BinaryIO, source: Path, names: Collection[str]) -> Iterator[File]:
+    if file.read(4) == b"PK\x03\x04":
         raise _error(source, "expected a bundle, got a zip file: unpack it, or pack its files with tar")
-    unpacked, total, number = _Unpacked(file), 0, 0
+    file.seek(0)
+    total, number = 0, 0
     try:
-        with tarfile.open(fileobj=unpacked, mode="r|") as archive:  # type: ignore[call-overload]
+        with tarfile.open(fileobj=file, mode="r:*") as archive:
             for number, entry in enumerate(archive, 1):
                 path = PurePosixPath(entry.name)
                 size = entry.size if path.name in names else 0
                 total += size
                 _check_limits(path, number, size, total)
-                if path.name in names and entry.isfile():
-                    yield File(path, archive.extractfile(entry).read(), float(entry.mtime))
+                _check_unpacked(archive.offset)
+                if path.name in names and entry.isfile() and (content := archive.extractfile(entry)):
+                    yield File(path, content.read(), float(entry.mtime))
+            # Reading up to the end verifies the checksum of a compressed file.
             while number and (rest := archive.fileobj.read(_MIB)):
+                _check_unpacked(archive.fileobj.tell())
                 # tarfile stops at a damaged header without an error, so any data after its end means damage.
                 if rest.strip(b"\0"):
                     raise tarfile.ReadError("data after the last file")
@@ -208,18 +192,15 @@ def _read(file: io.BufferedReader, source: Path, names: Collection[str]) -> Iter
         raise _error(source, f"expected {error}, got more") from error
     except MemoryError as error:
         raise _error(source, "not enough memory to read it") from error
-    except (
-        tarfile.TarError,
-        EOFError,
-        OSError,
-        ValueError,
-        RecursionError,
-        zlib.error,
-        lzma.LZMAError,
-    ) as error:
+    except _DAMAGE as error:
         is_foreign = not number and isinstance(error, tarfile.TarError)
-        got = "something else" if is_foreign else "a damaged or incomplete file"
-        raise _error(source, f"expected a bundle written by raft-exporter, got {got}: {error}") from error
+        got = "something else" if is_foreign else f"a damaged or incomplete file: {error}"
+        raise _error(source, f"expected a bundle written by raft-exporter, got {got}") from error
+
+
+def _check_unpacked(position: int) -> None:
+    if position > _MAX_UNPACKED:
+        raise OverflowError(f"at most {_MAX_UNPACKED // _MIB} MiB after unpacking")
 
 
 def _check_limits(path: PurePosixPath, number: int, size: int, total: int) -> None:

@@ -5,6 +5,7 @@ import os
 import shutil
 import subprocess
 import tarfile
+from pathlib import Path
 
 import msgspec
 import pytest
@@ -134,6 +135,14 @@ def test_a_damaged_header_in_a_file_without_a_checksum_is_refused(bundle):
 def test_each_limit_is_named(bundle, monkeypatch, limit, value, cause):
     monkeypatch.setattr(bundle_file, limit, value)
     assert cause in failure("report", bundle)
+
+
+def test_a_bundle_can_come_from_a_pipe(bundle):
+    reader, writer = os.pipe()
+    with open(reader, "rb"):
+        with open(writer, "wb") as sink:
+            sink.write(bundle.read_bytes())
+        assert list(read(Path(f"/dev/fd/{reader}"), {"events.json"})) == list(read(bundle, {"events.json"}))
 
 
 def test_a_huge_file_of_evidence_is_refused(path, monkeypatch):
