@@ -32,7 +32,7 @@ _SEGMENT_BYTES: Final = 1 << 20
 """The limits of one segment of the recorded evidence: its seconds, records and compressed bytes."""
 
 MAX_LINE: Final = 3 << 20
-"""Maximum size of one record in bytes."""
+"""Maximum size of one record in characters."""
 
 Time = Annotated[float, Meta(ge=0, le=1e10)]
 """Unix time in seconds."""
@@ -212,20 +212,22 @@ def read_records(content: bytes, source: str) -> Iterator[Record]:
     file: IO[bytes] = io.BytesIO(content)
     if content.startswith(b"\x1f\x8b"):
         file = gzip.GzipFile(fileobj=file)  # type: ignore[assignment]
+    # A byte that is not UTF-8 becomes a surrogate, which the decoder refuses with the right line number.
+    text = io.TextIOWrapper(file, "utf-8-sig", "surrogateescape")
     number = 1
     try:
-        if file.readline(len(_HEADER)) != _HEADER:
+        if text.readline(len(_HEADER)) != _HEADER.decode():
             raise StoreError(
                 f"{source}: expected an evidence file written by raft-exporter, got something else"
             )
-        while line := file.readline(MAX_LINE):
+        while line := text.readline(MAX_LINE):
             number += 1
-            if not line.endswith(b"\n"):
+            if not line.endswith("\n"):
                 raise StoreError(
                     f"{source}: line {number}: expected a complete line, got a truncated or oversized one"
                 )
             yield _decode(line)
     except (EOFError, zlib.error, gzip.BadGzipFile) as error:
         raise StoreError(f"{source}: line {number}: expected a complete gzip file: {error}") from error
-    except (msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+    except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
         raise StoreError(f"{source}: line {number}: expected an evidence record: {error}") from error

@@ -166,3 +166,11 @@ def test_a_bad_file_is_one_clear_error(content, message):
     with pytest.raises(StoreError, match="^evidence: [^\n]*" + message) as caught:
         list(read_records(content, "evidence"))
     assert "\n" not in str(caught.value)
+
+
+@pytest.mark.parametrize("packed", [bytes, gzip.compress])
+@pytest.mark.parametrize(("start", "end"), [(b"", b"\r\n"), (b"\xef\xbb\xbf", b"\n")], ids=["CRLF", "BOM"])
+def test_a_file_that_an_editor_has_saved_has_the_same_records(packed, start, end):
+    content = HEADER + b'["judged",1.5,1.0]\n' * 2
+    saved = packed(start + content.replace(b"\n", end))
+    assert list(read_records(saved, "saved")) == list(read_records(content, "original"))
