@@ -26,7 +26,7 @@ import yaml
 from raft_exporter.config.durations import format_duration
 from raft_exporter.config.names import INVISIBLE
 from raft_exporter.runtime.errors import ConfigError, system_reason
-from raft_exporter.runtime.text import one_line, shown
+from raft_exporter.runtime.text import one_line, read_utf8, shown
 
 MAX_BYTES = 1024 * 1024
 MAX_DEPTH = 16
@@ -115,19 +115,14 @@ class Faults:
 
 
 def read_text(path: Path, faults: Faults) -> str:
-    """Return the text of a file. Raise ConfigError if it can't be read or is not UTF-8."""
+    """Return the text of a file. Raise ConfigError if it can't be read, is too large or is not UTF-8."""
     try:
         with path.open("rb") as file:
-            # One byte more than the limit, so that ``read_tree`` notices a larger file.
-            return file.read(MAX_BYTES + 1).decode("utf-8-sig")
-    except UnicodeDecodeError as error:
-        if error.end > MAX_BYTES:  # the read ended inside a character
-            raise faults.fatal("", _TOO_LARGE) from None
-        byte = f"byte 0x{error.object[error.start]:02x} at offset {error.start}"
-        raise faults.fatal("", f"expected UTF-8, got {byte}") from None
-    except (OSError, ValueError) as error:
-        reason = system_reason(error) if isinstance(error, OSError) else error
-        raise faults.fatal("", f"expected a readable file: {reason}") from None
+            return read_utf8(file, MAX_BYTES)
+    except OSError as error:
+        raise faults.fatal("", f"expected a readable file: {system_reason(error)}") from None
+    except ValueError as error:
+        raise faults.fatal("", str(error)) from None
 
 
 def read_tree(text: str, faults: Faults) -> Tree:

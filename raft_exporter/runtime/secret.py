@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import logging
+import re
 from pathlib import Path
 from typing import Final
 
 from raft_exporter.runtime.errors import StartError, system_reason
+from raft_exporter.runtime.text import one_line, read_utf8
+
+_log = logging.getLogger(__name__)
 
 _MAX_BYTES: Final = 16 * 1024
+_IN_QUOTES: Final = re.compile(r"""["'\u201c\u2018].*["'\u201d\u2019]""")
 
 
 def place(path: str) -> str:
@@ -23,18 +29,25 @@ def secret_lines(path: str) -> list[str]:
 
     A byte order mark and CRLF line breaks are accepted, because editors add them. Raise StartError if the
     file can't be read, has more than 16 KiB, or is not UTF-8.
+
+    Quotes around a line cause a warning. They are not removed, because a password can really have them, and
+    because two sidecars with the same file must use the same secret.
     """
     try:
         with Path(path).open("rb") as file:
-            content = file.read(_MAX_BYTES + 1)
-        text = content.decode("utf-8-sig")
+            text = read_utf8(file, _MAX_BYTES)
     except OSError as error:
         raise StartError(f"{place(path)}: {system_reason(error)}") from error
-    except UnicodeDecodeError:
-        raise StartError(f"{place(path)}: expected UTF-8 of at most 16 KiB") from None
-    if len(content) > _MAX_BYTES:
-        raise StartError(f"{place(path)}: expected at most 16 KiB, got more")
-    return [line for line in map(str.strip, text.splitlines()) if line]
+    except ValueError as error:
+        raise StartError(f"{place(path)}: {error}") from None
+    lines = [line for line in map(str.strip, text.splitlines()) if line]
+    if any(map(_IN_QUOTES.fullmatch, lines)):
+        # The message has the path, because a command prints no fields.
+        _log.warning(
+            "%s: the secret is in quotes, which count as a part of it. If it is rejected, remove the quotes",
+            one_line(place(path)),
+        )
+    return lines
 
 
 class Secret:

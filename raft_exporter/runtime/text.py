@@ -1,15 +1,32 @@
-"""Texts that users or other programs have written: how to check them, and how to show them."""
+"""Texts that users or other programs have written: how to read, check and show them."""
 
 from __future__ import annotations
 
 import re
 import unicodedata
-from typing import Any
+from typing import IO, Any
 
 from raft_exporter.runtime.errors import ConfigError
 
 # The user and password of a URL. Messages must not contain them.
 _USER = re.compile(r":.*@", re.DOTALL)
+
+
+def read_utf8(file: IO[bytes], limit: int) -> str:
+    """Return the text of a file in UTF-8, without its byte order mark.
+
+    ValueError if the file has another encoding, or more than ``limit`` bytes. The error shows nothing of the
+    content, which may be secret.
+    """
+    content = file.read(limit + 1)
+    if len(content) > limit:
+        size = f"{limit >> 20} MiB" if limit >> 20 else f"{limit >> 10} KiB"
+        raise ValueError(f"expected at most {size}, got more")
+    try:
+        return content.decode("utf-8-sig")
+    except UnicodeDecodeError as error:
+        line = error.object.count(b"\n", 0, error.start) + 1
+        raise ValueError(f"expected UTF-8, got another encoding in line {line}: save it as UTF-8") from None
 
 
 def shown(value: str | list[Any] | dict[str, Any] | None, limit: int = 60) -> str:

@@ -357,9 +357,9 @@ def test_load_reads_a_file(tmp_path):
 @pytest.mark.parametrize(
     ("content", "expected"),
     [
-        (b"node: \xff", "expected UTF-8, got byte 0xff at offset 6"),
-        (b"#" * (2 * 1024 * 1024), "expected at most 1 MiB of YAML, got more"),
-        (b"#" * (1024 * 1024) + "\u00e4".encode(), "expected at most 1 MiB of YAML, got more"),
+        (b"node: \xff", "expected UTF-8, got another encoding in line 1: save it as UTF-8"),
+        (b"#" * (2 * 1024 * 1024), "expected at most 1 MiB, got more"),
+        (b"#" * (1024 * 1024) + "\u00e4".encode(), "expected at most 1 MiB, got more"),
         (b"nod: 1", "nod: expected a known key, got 'nod' (did you mean 'node'?)"),
     ],
 )
@@ -375,7 +375,7 @@ def test_load_reports_a_missing_file_and_a_directory(tmp_path):
     for path, expected in [
         (tmp_path, "expected a readable file: Is a directory"),
         (tmp_path / "none\n.yaml", "expected a readable file: No such file or directory"),
-        (Path("a\0b"), "expected a readable file: embedded null byte"),
+        (Path("a\0b"), "embedded null byte"),
     ]:
         with pytest.raises(ConfigError) as caught:
             config.load(path)

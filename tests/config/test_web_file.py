@@ -314,7 +314,7 @@ def test_an_unreadable_file_is_an_error(tmp_path):
     path.write_bytes(b"\xff")
     assert faults_of(path) == ["expected UTF-8"]
     path.write_text("#" * 2_000_000)
-    assert faults_of(path) == ["expected at most 1 MiB of YAML"]
+    assert faults_of(path) == ["expected at most 1 MiB"]
 
 
 # secrets

@@ -24,7 +24,8 @@ def test_a_secret_may_contain_spaces_and_be_as_long_as_the_limit(tmp_path, text)
 @pytest.mark.parametrize(
     ("content", "reason"),
     [
-        ("geheim".encode("utf-16"), "expected UTF-8 of at most 16 KiB"),
+        ("geheim".encode("utf-16"), "expected UTF-8, got another encoding in line 1: save it as UTF-8"),
+        (b"\xef\xbb\xbfone\nB\xfcro", "expected UTF-8, got another encoding in line 2: save it as UTF-8"),
         (b"x" * (16 * 1024 + 1), "expected at most 16 KiB, got more"),
         (None, "No such file or directory"),
     ],
@@ -41,3 +42,14 @@ def test_an_unusable_file_is_an_error_with_its_path(tmp_path, content, reason):
 def test_an_error_does_not_show_a_secret_in_the_place_of_its_path():
     with pytest.raises(StartError, match=r"^a relative path of 7 characters: No such file or directory$"):
         secret_lines("hunter2")
+
+
+@pytest.mark.parametrize(
+    ("text", "warns"),
+    [('"hunter2"', True), ("'hunter2'", True), ("\u201chunter2\u201d", True), ('ann:"hunter2"', False)],
+)
+def test_quotes_stay_in_a_secret_and_a_warning_names_those_around_it(tmp_path, caplog, text, warns):
+    (tmp_path / "token").write_text(f"{text}\n")
+    assert secret_lines(str(tmp_path / "token")) == [text]
+    assert (f"{tmp_path}/token: the secret is in quotes" in caplog.text) == warns
+    assert "hunter2" not in caplog.text

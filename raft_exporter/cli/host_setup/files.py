@@ -12,12 +12,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Final
+from typing import IO, Final
 
 import click
 
 from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.secret import Secret, secret_lines
+from raft_exporter.runtime.text import read_utf8
 
 NODE_TOKEN: Final = "node.token"  # noqa: S105 - the name of the file
 WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
@@ -82,7 +83,12 @@ def read_pem(name: str, path: Path) -> Content:
     CA file also contains the CA's private key, ``setup`` does not copy that key.
     """
     kind = "PRIVATE KEY" if name == KEY else "CERTIFICATE"
-    text = "\n".join(map(str.strip, read_text(path).splitlines()))
+    with _reading(path) as file:
+        content = file.read(_MAX_BYTES)
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        raise SetupError(f"{path} begins with the byte order mark (BOM) of UTF-16: save it as UTF-8")
+    # The blocks are ASCII. The comments around them can have any encoding, as in some bundles of CAs.
+    text = "\n".join(map(str.strip, content.decode("ascii", "replace").splitlines()))
     blocks = [block[0] for block in _BLOCK.finditer(text) if block[1].endswith(kind)]
     if not blocks or "BEGIN ENCRYPTED" in blocks[0]:
         raise SetupError(f"{path}: expected a {kind.lower()} as PEM, without a passphrase")
@@ -91,14 +97,19 @@ def read_pem(name: str, path: Path) -> Content:
 
 def read_text(path: Path) -> str:
     """Return UTF-8 text without its byte order mark. ``-`` is standard input. SetupError if that fails."""
+    with _reading(path) as file:
+        return read_utf8(file, _MAX_BYTES)
+
+
+@contextmanager
+def _reading(path: Path) -> Iterator[IO[bytes]]:
     try:
         with click.open_file(str(path), "rb") as file:
-            content: bytes = file.read(_MAX_BYTES)
+            yield file
     except OSError as error:
         raise SetupError(f"{path}: {system_reason(error)}") from error
-    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        raise SetupError(f"{path} begins with the byte order mark (BOM) of UTF-16: save it as UTF-8")
-    return content.decode("utf-8-sig", errors="replace")
+    except ValueError as error:
+        raise SetupError(f"{path}: {error}") from None
 
 
 def write_file(path: Path, text: str, group: int | None = None) -> None:

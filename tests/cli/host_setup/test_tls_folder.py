@@ -73,6 +73,12 @@ def test_the_sidecar_serves_a_certificate_and_a_key_with_byte_order_marks(tmp_pa
     assert certificate_files.read(SERVED_KEY, str(tmp_path / "tls.crt")).names == (HOST,)
 
 
+def test_a_comment_in_a_bundle_of_cas_may_have_another_encoding(tmp_path):
+    file = write_tls_dir(tmp_path, CA, HOST) / "ca.crt"
+    file.write_bytes("# B\u00fcro\n".encode("latin-1") + file.read_bytes())
+    check_folder(tmp_path, [HOST])
+
+
 def test_a_file_in_utf_16_is_refused_with_that_cause(tmp_path):
     file = write_tls_dir(tmp_path, CA, HOST) / "tls.crt"
     file.write_text(file.read_text(), encoding="utf-16")
