@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import time
-from http import HTTPStatus
 from pathlib import Path
 from typing import Any
 
@@ -61,7 +60,7 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
 
 
 def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:
-    """Return the files of one sidecar, and why some are missing. An older sidecar lacks some routes."""
+    """Return the files of one sidecar, and why some are missing."""
     documents: dict[str, bytes] = {}
     errors: list[str] = []
     for name, source in DOCUMENTS.items():
@@ -69,8 +68,7 @@ def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:
             documents[name] = _events(client, errors) if name == EVENTS else client.document(source)
         except ClientError as error:
             errors.append(f"{name}: {error}")
-            if error.status != HTTPStatus.NOT_FOUND:
-                break
+            break
     return documents, errors
 
 
@@ -87,10 +85,8 @@ def _events(client: SidecarClient, errors: list[str]) -> bytes:
     entries, older = page.entries, page.entries
     try:
         while older and entries[0]["id"] > 1:
-            first = entries[0]["id"]
-            more, length = _page(client, f"&before={first}")
-            # Filter the events here too, because an older sidecar ignores ``before``.
-            older = [each for each in more.entries if each["id"] < first]
+            more, length = _page(client, f"&before={entries[0]['id']}")
+            older = more.entries
             size += length
             if size > MAX_FILE:
                 errors.append(f"only the latest {len(entries)} events fit into the file")

@@ -114,7 +114,7 @@ class Watcher:
         url, at = self._client.url, time.time()
         try:
             self._watched = Watched(url, at, self._client.events(0, min(entries, MAX_EVENTS), None).entries)
-        except ClientError as error:  # an older sidecar may have no event log
+        except ClientError as error:
             self._watched = Watched(url, at, missing=f"no event log: {error}")
         return True
 

@@ -9,7 +9,6 @@ import math
 from collections import deque
 from collections.abc import Iterable
 from enum import StrEnum
-from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -18,28 +17,9 @@ from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import NEVER, Reason, State
 
-_RENAMED: Final = {
-    "witness_at": "reported_at",
-    "witness_since": "reported_since",
-    "witness_main_loop_at": "reported_main_loop_at",
-    "witness_host_at": "reported_host_at",
-    "host_since": "sidecar_host_since",
-    "gone_at": "reported_closed_at",
-}
-"""Maps field names that earlier releases use in an event's ``evidence`` to those in ``MemberEvidence``.
-
-An event has each of these values under both names.
-"""
-
-_CONSTANT: Final = {"connected": False, "run_count": 0, "heartbeat_lag": 0.0, "witness_unanswered": False}
-"""Fields that earlier releases have in an event's ``evidence``, but for which this sidecar has no data.
-
-Each gets a fixed value, because the clients of those releases refuse null.
-"""
-
 
 class EntryKind(StrEnum):
-    """The kind of an event."""
+    """The kind of an event. Add no kind in this release: the commands of 0.10.0 refuse an unknown one."""
 
     STARTED = "started"
     """The sidecar started."""
@@ -85,10 +65,7 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     summary: str | None = None
     """The summary of the health check."""
     leads: bool = False
-    """Whether the event says that the member is the new leader.
-
-    Such an event has the ``kind`` ``state``, because clients of earlier releases refuse unknown kinds.
-    """
+    """Whether the event says that the member is the new leader. Such an event has the ``kind`` ``state``."""
     leaderless_for: float | None = None
     """For a new leader: the seconds for which this node had no working leader before it."""
     replaced_by: str | None = None
@@ -160,5 +137,4 @@ def evidence_ages(evidence: MemberEvidence, now: float) -> dict[str, bool | int 
             fields[name] = value
         elif value != NEVER:
             fields[name] = round(now - value, 6)
-    renamed = {released: fields[name] for released, name in _RENAMED.items() if name in fields}
-    return fields | renamed | _CONSTANT
+    return fields

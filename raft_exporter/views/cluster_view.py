@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from operator import itemgetter
+from typing import Any
 
-from msgspec import Struct
+from msgspec import Struct, field
 from msgspec.structs import replace
 
 from raft_exporter import __version__
@@ -206,19 +207,6 @@ class MemberView(Struct, frozen=True):
         return self.cause == UNLISTED.why
 
 
-class SightView(Struct, frozen=True):
-    """The last contact of one node with one member, as that node's sidecar reports it.
-
-    ``seen`` means that the contact was more recent than the threshold ``suspect_after`` at the time of the
-    report. ``refused`` means that the member's Raft port is closed. The contact can be one that the member's
-    own sidecar has passed on, so it does not show that the link works.
-    """
-
-    seen: bool
-    silence_seconds: float
-    refused: bool
-
-
 class LinkView(Struct, frozen=True):
     """What one sidecar has itself observed on its link to one member's Raft port.
 
@@ -239,14 +227,15 @@ class ReporterView(Struct, frozen=True):
     age_seconds: float
     isolated: bool
     credible: bool
-    sees: dict[str, SightView]
     links: dict[str, LinkView] = {}
     """The links that the sidecar observes, by the id of the member."""
-    recent: bool | None = None
-    """Whether ``links`` is up to date: the report is younger than ``gone_after``. Null up to version 0.8.0.
+    recent: bool = False
+    """Whether ``links`` is up to date: the report is younger than ``gone_after``.
 
     The limit is longer than for ``credible``, so that a late report does not make the links flicker.
     """
+    empty_for_last_release: dict[str, Any] = field(name="sees", default_factory=dict)
+    """The commands of 0.10.0 refuse a reporter without this key. Delete it after the release of 0.11.0."""
 
 
 class CheckView(Struct, frozen=True):
@@ -691,15 +680,6 @@ def _reporters(state: ClusterState, names: dict[str, str], now: float) -> tuple[
             age_seconds=max(now - latest.at, 0.0),
             isolated=latest.report.isolated,
             credible=reporter in credible or (reporter == state.node.id and not state.isolated),
-            sees={
-                peer: SightView(
-                    seen=latest.at - contact.contact_at < state.thresholds.suspect_after,
-                    silence_seconds=max(now - contact.silent_since, 0.0),
-                    refused=contact.refused,
-                )
-                for peer, contact in sorted(latest.members.items())
-                if peer in state.members
-            },
             links={
                 peer: LinkView(link.state, link.seconds + max(now - link.at, 0.0))
                 for peer, link in sorted(links[reporter].items())

@@ -41,7 +41,6 @@ from raft_exporter.views.discovery import TargetGroup, with_own_address
 from raft_exporter.views.member_lookup import find_members, why_not_one, with_addresses
 from raft_exporter.views.wording import names
 from raft_exporter.web.access import REPORT, Access, came_through_socket
-from raft_exporter.web.earlier_clients import for_first_client, may_be_first_client
 
 DEFAULT_EVENTS: Final = 100
 
@@ -187,8 +186,6 @@ class Handlers:
                 after, min(before, log.first_id), limit - len(entries), peer
             )
         events = named_events(entries, self._parts.view())
-        if may_be_first_client(request):
-            events = tuple(map(for_first_client, events))
         return _json(Events(events, latest[-1].id if latest else 0))
 
     async def _stored_events(self, after: int, before: int, limit: int, peer: str | None) -> list[Entry]:
@@ -222,8 +219,6 @@ class Handlers:
 
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())
-        # Earlier releases return true or false here, and never null.
-        config["node"]["api"]["basic_auth"] = bool(config["node"]["api"]["basic_auth"])
         return web.Response(
             body=msgspec.json.encode(_without_queries(config)), content_type="application/json"
         )

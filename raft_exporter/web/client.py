@@ -15,7 +15,6 @@ import msgspec
 import requests
 from msgspec import Struct
 from msgspec.json import Decoder
-from msgspec.structs import replace
 from requests.adapters import HTTPAdapter
 from urllib3.connection import HTTPConnection
 from urllib3.connectionpool import HTTPConnectionPool
@@ -156,10 +155,8 @@ class SidecarClient:
             self._session.headers["Authorization"] = authorization
 
     def cluster(self) -> ClusterView:
-        """Return the state of the cluster. An older sidecar reports no names, so the ids replace them."""
-        view = self._request("GET", "cluster", _CLUSTER)
-        members = tuple(each if each.name else replace(each, name=each.id) for each in view.members)
-        return replace(view, members=members)
+        """Return the state of the cluster."""
+        return self._request("GET", "cluster", _CLUSTER)
 
     def name_of(self, peer: str) -> str:
         """Return the name of a member, or its id if the sidecar does not give one. This never fails."""

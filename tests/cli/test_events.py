@@ -5,18 +5,14 @@ from contextlib import ExitStack
 from unittest.mock import DEFAULT, Mock
 
 import pytest
-import requests
-from msgspec.structs import replace
 
 from raft_exporter.cli.events import Follower
-from raft_exporter.cluster.states import State
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import NO_QUERY, REFUSED, failure, in_terminal, printed, run
 from tests.cli.conftest import AT, ctrl_c
-from tests.storage.sidecar import entry
 
 LATER = AT + 60
 RESTARTED = [f"{local_time(LATER)}  {text}" for text in ("this sidecar started", "n2 joined the cluster")]
@@ -135,19 +131,3 @@ def test_a_lost_connection_during_a_restart_loses_no_events(sidecar):
 def test_many_events_are_not_mistaken_for_a_restart(sidecar, clock):
     join(sidecar, "n1")
     assert follow(clock, {1: lambda: join(sidecar, *["n2"] * 1500)}) == (joined("n1", *["n2"] * 1000), [])
-
-
-@pytest.mark.parametrize(
-    ("agent", "query", "expected"),
-    [
-        ("python-requests/2.32", "after=0&limit=20", [("state", None), ("state", "offline")]),
-        ("python-requests/2.32", "limit=1000", [("check_raised", None), ("state", "recovering")]),
-        ("curl/8", "after=0&limit=20", [("check_raised", None), ("state", "recovering")]),
-    ],
-)
-def test_only_the_first_release_of_the_command_gets_its_own_kinds_and_states(sidecar, agent, query, expected):
-    sidecar.event_log.add(Entry(0, 1.0, EntryKind.CHECK_RAISED, check="no_leader", summary="No leader."))
-    sidecar.event_log.add(replace(entry(0), after=State.RECOVERING))
-    answer = requests.get(f"{sidecar.url}/api/v1/events?{query}", headers={"User-Agent": agent}, timeout=10)
-    assert [(each["kind"], each.get("after")) for each in answer.json()["entries"]] == expected
-    assert "check_raised" in printed("events", "--json")

@@ -18,7 +18,7 @@ from raft_exporter.storage.database import Stored
 from raft_exporter.storage.events import EventLog
 from raft_exporter.views.api_responses import Event, Events
 from raft_exporter.views.times import local_time
-from tests.cli.commands import API, URL, failure, printed, run
+from tests.cli.commands import failure, printed, run
 from tests.storage.sidecar import WALL, entry
 from tests.web.fake_sidecar import cluster, member
 
@@ -205,18 +205,6 @@ def test_a_bundle_has_all_events_of_memory_and_database(sidecar, path, tmp_path,
         sidecar.event_log.restore(events)
     assert run("bundle", "--to", path).exit_code == 0
     assert event_ids(path) == list(range(1, count + 1))
-
-
-def test_an_older_sidecar_gives_the_files_that_it_has(requests_mock, path):
-    events = Events(tuple(Event.of(entry(number)) for number in range(501, 1501)), 1500)
-    for route in ("/sd", "/api/v1/writes", "/api/v1/checkup", "/api/v1/configuration", "/api/v1/evidence"):
-        requests_mock.get(URL + route, status_code=404)
-    requests_mock.get(f"{URL}/metrics", text="up 1")
-    requests_mock.get(f"{API}/cluster", content=msgspec.json.encode(cluster(member("n1"))))
-    requests_mock.get(f"{API}/events", content=msgspec.json.encode(events))
-    assert run("bundle", "--to", path).exit_code == 0
-    assert event_ids(path) == list(range(501, 1501))
-    assert [each.content for each in read(path, {"metrics.txt"})] == [b"up 1"]
 
 
 def test_a_directory_that_is_not_writable_is_reported_with_an_alternative(path, monkeypatch):

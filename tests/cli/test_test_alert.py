@@ -27,7 +27,7 @@ RECEIVERS = [
     {"name": "heartbeat", "webhook_configs": [{}]},
     {"name": "mail", "email_configs": [{}]},
 ]
-ANSWERS = Path(__file__).parents[1] / "upgrade/released/0.1.0-3/answers.json"
+ANSWERS = Path(__file__).parents[1] / "upgrade/released/0.9.0/answers.json"
 
 
 def alert(name, *receivers, state="active", generator=PROMETHEUS):

@@ -24,7 +24,6 @@ from raft_exporter.views.cluster_view import (
     OverrideView,
     QuorumView,
     ReporterView,
-    SightView,
     SilenceView,
 )
 from raft_exporter.views.terminal.connectivity import connectivity_table, unreachable_list
@@ -37,9 +36,9 @@ from tests.web import fake_sidecar
 from tests.web.fake_sidecar import offline_check, quorum_view
 
 AT = 1_700_000_000.0
-FRESH = SightView(seen=True, silence_seconds=0.3, refused=False)
-SILENT = SightView(seen=False, silence_seconds=3.2, refused=False)
-REFUSED = SightView(seen=False, silence_seconds=7.0, refused=True)
+FRESH = LinkView(LinkState.CONNECTED, 0.3)
+SILENT = LinkView(LinkState.NO_CONNECTION, 3.2)
+REFUSED = LinkView(LinkState.REFUSED, 7.0)
 TROUBLE = (
     (State.ONLINE, Reason.FRESH, 0.3),
     (State.STALLED, Reason.MAIN_LOOP_SILENT, 0.2),
@@ -64,8 +63,10 @@ def quiet(silence, report=None, raft=None):
     return SilenceView(heartbeat=None, raft=raft, sidecar=None, report=report, any=silence)
 
 
-def reporter(peer, sees, **changes):
-    return replace(ReporterView(peer, 0.2, isolated=False, credible=True, sees=sees), **changes)
+def reporter(peer, links, **changes):
+    return replace(
+        ReporterView(peer, 0.2, isolated=False, credible=True, links=links, recent=True), **changes
+    )
 
 
 def view(*members, reporters=()):
@@ -85,13 +86,13 @@ def troubled(ids):
         member(peer, silence, state=state, judged_state=state, reason=reason, flapping=state is State.OFFLINE)
         for peer, (state, reason, silence) in zip(ids, TROUBLE * 2, strict=False)
     )
-    sees = {
-        each.id: SightView(
-            each.silence_seconds.any < 2, each.silence_seconds.any, each.state is State.OFFLINE
-        )
+    links = {
+        each.id: LinkView(LinkState.REFUSED, each.silence_seconds.any)
+        if each.state is State.OFFLINE
+        else fake_sidecar.link_to(each)
         for each in members
     }
-    return view(*members, reporters=tuple(reporter(peer, sees) for peer in ids))
+    return view(*members, reporters=tuple(reporter(peer, links) for peer in ids))
 
 
 def some_events(count):
@@ -355,7 +356,7 @@ def test_connectivity_table_shows_the_last_contact():
     lines = connectivity(
         reporter("n1", {"n1": FRESH, "n2": SILENT, "n3": REFUSED}),
         reporter("n2", {"n1": SILENT, "n3": FRESH}, isolated=True, credible=False),
-        reporter("n3", {"n1": FRESH, "n2": FRESH, "n3": FRESH}, age_seconds=12.0, credible=False),
+        reporter("n3", {"n1": FRESH, "n2": FRESH, "n3": FRESH}, age_seconds=12.0, recent=False),
     )
     assert [re.split(r"\s{2,}", line.strip()) for line in lines[1:5]] == [
         ["n1", "n2", "n3"],
@@ -370,12 +371,12 @@ def test_connectivity_table_shows_the_last_contact():
 
 
 def linked(peer, **states):
-    """Return a reporter with these links, whose ``sees`` has a recent contact with each member."""
+    """Return a reporter with these links."""
     links = {other: LinkView(state, 30.0) for other, state in states.items()}
-    return reporter(peer, dict.fromkeys(PLAIN[:3], FRESH), links=links, recent=True)
+    return reporter(peer, links)
 
 
-def test_connectivity_shows_the_links_and_not_the_relayed_contacts():
+def test_connectivity_tells_a_timeout_from_a_silent_member():
     reporters = linked("n1", n2=LinkState.NO_CONNECTION, n3=LinkState.NO_ANSWER), linked("n2")
     assert [re.split(r"\s{2,}", line) for line in connectivity(*reporters)[2:4]] == [
         ["n1", "-", "timeout 30s", "silent 30s"],
@@ -401,8 +402,8 @@ def test_connectivity_is_hidden_while_one_node_reports():
 @pytest.mark.parametrize("count", [5, 7, 9])
 def test_connectivity_table_of_seven_members_fits_into_80_columns(count):
     ids = UUIDS[:count]
-    sees = dict.fromkeys(ids, FRESH) | {ids[1]: REFUSED, ids[3]: SILENT}
-    output = text(view(*map(member, ids), reporters=tuple(reporter(peer, sees) for peer in ids)))
+    links = dict.fromkeys(ids, FRESH) | {ids[1]: REFUSED, ids[3]: SILENT}
+    output = text(view(*map(member, ids), reporters=tuple(reporter(peer, links) for peer in ids)))
     assert ("unreachable members:" in output) == (count > 7)
     assert max(map(len, output.splitlines())) <= 80
     assert output.count("refused") == count
@@ -530,16 +531,16 @@ def test_an_isolated_node_shows_no_lag_and_no_role_of_the_members_that_it_does_n
     assert [(row[0], row[3], row[5]) for row in rows] == [("n2", "-", "-"), ("n1", "candidate", "-")]
 
 
-@pytest.mark.parametrize("credible", [True, False])
-def test_a_contact_is_only_green_in_a_recent_report(credible):
-    sees = {"n1": FRESH, "n2": FRESH}
+@pytest.mark.parametrize("recent", [True, False])
+def test_a_contact_is_only_green_in_a_recent_report(recent):
+    links = {"n1": FRESH, "n2": FRESH}
     reporters = (
-        reporter("n1", sees),
-        reporter("n2", sees, credible=credible, age_seconds=0.2 if credible else 12.0),
+        reporter("n1", links),
+        reporter("n2", links, recent=recent, age_seconds=0.2 if recent else 12.0),
     )
     cluster = view(member("n1"), member("n2"), reporters=reporters)
     table = connectivity_table(cluster, {"n1": "n1", "n2": "n2"}, 80)[1]
-    assert ("\x1b[32m" in drawn(table, colour=True)[-1]) == credible
+    assert ("\x1b[32m" in drawn(table, colour=True)[-1]) == recent
 
 
 def test_the_leader_has_no_lag_although_the_index_of_a_follower_is_newer():

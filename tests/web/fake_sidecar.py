@@ -41,7 +41,6 @@ from raft_exporter.views.cluster_view import (
     OverrideView,
     QuorumView,
     ReporterView,
-    SightView,
     SilenceView,
 )
 from raft_exporter.views.discovery import TargetGroup
@@ -108,22 +107,18 @@ def quorum_view(states, configuration_index):
     return QuorumView.of(quorum, configuration_index)
 
 
+def link_to(one: MemberView) -> LinkView:
+    """Return the link that fits a member's last contact."""
+    silence = one.silence_seconds.any
+    if silence < _THRESHOLDS["suspect_after"]:
+        return LinkView(LinkState.CONNECTED, silence)
+    return LinkView(LinkState.REFUSED if one.reason is Reason.REFUSED else LinkState.NO_CONNECTION, silence)
+
+
 def cluster(*members: MemberView) -> ClusterView:
     """Return a cluster. The first member is the own node and the leader."""
     own, rest = replace(members[0], own=True, role=Role.LEADER), members[1:]
-    sees = {
-        each.id: SightView(
-            seen=each.silence_seconds.any < _THRESHOLDS["suspect_after"],
-            silence_seconds=each.silence_seconds.any,
-            refused=each.reason is Reason.REFUSED,
-        )
-        for each in members
-    }
-    failures = {True: LinkState.REFUSED, False: LinkState.NO_CONNECTION}
-    links = {
-        peer: LinkView(LinkState.CONNECTED if each.seen else failures[each.refused], each.silence_seconds)
-        for peer, each in sees.items()
-    }
+    links = {each.id: link_to(each) for each in members}
     return ClusterView(
         version=__version__,
         node=NodeView(
@@ -145,7 +140,7 @@ def cluster(*members: MemberView) -> ClusterView:
         quorum=quorum_view([each.state for each in members], 7),
         members=(own, *rest),
         reporters=tuple(
-            ReporterView(each.id, 0.2, isolated=False, credible=True, sees=sees, links=links, recent=True)
+            ReporterView(each.id, 0.2, isolated=False, credible=True, links=links, recent=True)
             for each in members
         ),
         thresholds_seconds=_THRESHOLDS,

@@ -114,7 +114,6 @@ async def test_the_configuration_hides_the_query_of_a_url(sidecar, client, query
     assert (
         config["telemetry"]["prometheus"]["url"] == config["alertmanager"]["urls"][0] == "http://a/m?hidden"
     )
-    assert config["node"]["api"]["basic_auth"] is False
 
 
 # events
@@ -424,13 +423,18 @@ def test_the_documented_report_is_valid_and_complete():
             cluster_view.OverrideView,
             cluster_view.SilenceView,
         ),
-        *(cluster_view.ReporterView, cluster_view.SightView, cluster_view.LinkView),
+        *(cluster_view.ReporterView, cluster_view.LinkView),
         *(Check, Checkup),
         *(Event, Events, ActiveOverride, ActiveOverrides, OverrideSet, OverrideCleared),
     ],
 )
 def test_every_field_of_an_answer_is_documented(struct):
-    assert set(struct.__struct_fields__) <= words(API)
+    assert set(struct.__struct_encode_fields__) <= words(API)
+
+
+def test_a_reporter_has_the_key_that_the_commands_of_the_last_release_require():
+    reporter = cluster_view.ReporterView("n1", 0.2, isolated=False, credible=True)
+    assert msgspec.to_builtins(reporter)["sees"] == {}
 
 
 def test_every_word_that_an_answer_can_have_is_documented():

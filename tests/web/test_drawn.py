@@ -175,7 +175,7 @@ def drawn_links(page, view):
 
 
 def with_link(reporter, peer, state):
-    """Return a reporter whose own link to a member fails, while ``sees`` still has a relayed contact."""
+    """Return a reporter whose own link to a member fails."""
     return replace(reporter, links=reporter.links | {peer: LinkView(state, 30.0)})
 
 

@@ -12,7 +12,6 @@ from rich.text import Text
 
 from raft_exporter.cluster.links import LinkState
 from raft_exporter.views.cluster_view import ClusterView, LinkView, ReporterView
-from raft_exporter.views.earlier_links import with_links
 from raft_exporter.views.times import UNKNOWN, duration
 
 _MIN_COLUMN: Final = len("refused")
@@ -69,7 +68,7 @@ def _reporters(view: ClusterView) -> list[ReporterView]:
     The table of members already has that node's contacts. But they include the leader's heartbeats, which
     still arrive if a firewall drops the node's own connections.
     """
-    reporters = [*map(with_links, view.reporters)]
+    reporters = list(view.reporters)
     states = {link.state for reporter in reporters for link in reporter.links.values()}
     return reporters if len(reporters) > 1 or LinkState.NO_CONNECTION in states else []
 

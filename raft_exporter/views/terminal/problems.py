@@ -76,7 +76,7 @@ class RelatedProblems:
 class EffectLine:
     """The line that sums up the cluster, such as "✓ Healthy", in the colour of that effect.
 
-    The line is left out if the sidecar reports no effect, as before version 0.6.0.
+    The line is left out if the effect is not one that this command knows.
     """
 
     def __init__(self, health: HealthView) -> None:
