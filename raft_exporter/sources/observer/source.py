@@ -57,8 +57,8 @@ class _Connection:
     """Whether the connection uses TCP, so that any local user could send evidence and read the states."""
     hello: stream.Introduction | None = None
     heard_at: float = NEVER
-    groups: int | None = None
-    """The number of Raft groups in the observer's process. Observers up to version 0.4.0 do not send it."""
+    groups: int = 1
+    """The number of Raft groups in the observer's process."""
     has_main_loop: bool = False
     """Whether the observer has ever sent proof on this connection that Raft's main loop works."""
     view: object = None
@@ -151,7 +151,7 @@ class ObserverSource:
         """
         if self._current is None:
             return {}
-        if (self._current.groups or 1) > 1:
+        if self._current.groups > 1:
             return needs.WITH_SEVERAL_GROUPS
         return needs.WITH_OBSERVER if self._current.has_main_loop else needs.WITHOUT_SINK
 
@@ -301,10 +301,6 @@ class ObserverSource:
         if sign := stream.main_loop(message):
             connection.has_main_loop = True
             sign = replace(sign, forgeable=connection.forgeable)
-        # Observers up to version 0.4.0, which do not send ``groups``, have no field for a hung main loop.
-        # During a hang, their messages just lack the proof that the loop has worked. So pass such a message
-        # on too: telemetry that keeps arriving without that proof is what shows the hang.
-        if sign or (connection.has_main_loop and message.groups is None):
             self._take(TelemetryHeard(age=message.age_ms / 1000, main_loop=sign))
 
     def _reject(self, error: StreamError) -> None:

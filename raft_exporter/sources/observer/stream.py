@@ -60,7 +60,7 @@ class Introduction(Struct, tag="hello"):
     node_id: _Id = ""
     address: _Text = ""
     heartbeat_timeout_ms: _Timeout = 1000.0
-    groups: _Count | None = None
+    groups: _Count = 1
     views: bool = False
 
 
@@ -81,7 +81,7 @@ class Stats(Struct, tag="stats"):
     leader_address: _Text = ""
     installing_snapshot: bool = False
     timers: Annotated[list[StreamTimer], Meta(max_length=len(Timer) * 4)] = []
-    groups: _Count | None = None
+    groups: _Count = 1
     main_loop_age_ms: _Age | None = None
     applying_ms: _Age = 0.0
 
@@ -181,7 +181,7 @@ def status(message: Stats) -> NodeStatus:
         # ``heartbeats`` says that the observer reports every answered heartbeat. That is true only if the
         # process has one Raft group. With several, the observer drops each heartbeat that could belong to
         # another group.
-        heartbeats=(message.groups or 1) == 1,
+        heartbeats=message.groups <= 1,
         # Raft counts an entry as applied as soon as the call to the state machine (FSM) begins, so its
         # statistics do not show a call that hangs. Count a running call as one more pending batch.
         fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
@@ -190,16 +190,10 @@ def status(message: Stats) -> NodeStatus:
 
 
 def main_loop(message: Stats) -> MainLoopWorked | None:
-    """Return when Raft's main loop last worked according to a ``stats`` message, or None if it does not say.
-
-    Observers up to version 0.4.0 do not send that time. For them, a new sample of the main thread's timer is
-    the proof. That sample can come from any Raft group in the process, so the result has ``any_group``.
-    """
-    age = message.age_ms / 1000
-    if message.main_loop_age_ms is not None:
-        return MainLoopWorked(age=age + message.main_loop_age_ms / 1000)
-    has_sample = any(each.name == Timer.MAIN_THREAD and each.count for each in message.timers)
-    return MainLoopWorked(age=age, any_group=True) if has_sample and message.groups is None else None
+    """Return when Raft's main loop last worked, or None if the ``stats`` message does not say."""
+    if message.main_loop_age_ms is None:
+        return None
+    return MainLoopWorked(age=message.age_ms / 1000 + message.main_loop_age_ms / 1000)
 
 
 def timers(message: Stats) -> Sequence[Timed]:

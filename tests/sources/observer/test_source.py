@@ -90,7 +90,6 @@ async def test_an_observer_that_is_not_configured_is_only_missing_after_its_firs
 
 
 MAIN = {"timers": [{"name": "main", "count": 1, "sum": 0.0}]}
-ANY_GROUP = MainLoopWorked(any_group=True)
 
 
 @examples(
@@ -101,7 +100,6 @@ ANY_GROUP = MainLoopWorked(any_group=True)
             [MainLoopWorked(age=4.0)],
             "nothing to change",
         ),
-        "the timer of version 0.4.0": ([{}, MAIN, {}], [ANY_GROUP, None], "nothing to change"),
         "no sink": ([{"groups": 1}], [], "observer.Sink()"),
         "several groups": ([{"groups": 2}], [], "several Raft groups"),
     },
