@@ -96,7 +96,7 @@ type View struct {
 	// Stale means that no sidecar sends views. Members and Leader are then those of the Raft
 	// node, and each state is Unknown.
 	Stale bool
-	// Effect is EffectUnknown with a sidecar before version 0.6.0.
+	// Effect is the effect on the whole cluster. It is EffectUnknown in a stale view.
 	Effect Effect
 }
 

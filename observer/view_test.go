@@ -58,15 +58,15 @@ func TestViewIsStaleWhileTheSidecarSendsNone(t *testing.T) {
 	}
 }
 
-func TestANewEffectIsAChangeAndAnOlderSidecarSendsNone(t *testing.T) {
+func TestANewEffectIsAChangeAndAMissingOneIsUnknown(t *testing.T) {
 	o, s, _ := watched(t, nil)
 	s.send(viewLine("online"))
 	eventually(t, "a view", func() bool { return !o.Members().Stale })
-	older := o.Members()
+	before := o.Members()
 	s.send(`{"effect":"writes_blocked",` + viewLine("online")[1:])
 	eventually(t, "the effect", func() bool { return o.Members().Effect == EffectWritesBlocked })
-	if older.Effect != EffectUnknown || !older.differs(o.Members()) {
-		t.Errorf("%+v", older)
+	if before.Effect != EffectUnknown || !before.differs(o.Members()) {
+		t.Errorf("%+v", before)
 	}
 }
 

@@ -53,7 +53,7 @@ _WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
 _ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
 """The statements that create the tables of the write periods and of the expected voters (roster).
 
-These tables need no new schema version, because earlier releases ignore them.
+A stored database of schema version 2 can lack these tables.
 """
 
 _BUSY_SECONDS: Final = 1.0
@@ -153,8 +153,8 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
     """Return whether the stored list of the expected voters (roster) is up to date.
 
-    It is outdated if it has a voter that is not among the stored ``members``. That can happen after a
-    rollback, because releases before 0.5.0 update the members, but not the roster.
+    It is outdated if it has a voter that is not among the stored ``members``. That happens in a database that
+    a release before 0.5.0 has written last, because it has updated the members, but not the roster.
     """
     return not members or {seat.id for seat in roster.voters} <= {member.server.id for member in members}
 

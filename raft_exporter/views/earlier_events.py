@@ -1,6 +1,6 @@
-"""Estimates from the event logs when writes were blocked, for sidecars before version 0.4.0.
+"""Estimates from the event logs when writes were blocked, for bundles from before version 0.4.0.
 
-Those sidecars keep no history of the writes, so the incident report has only their events.
+Those bundles have no history of the writes, so the incident report has only their events.
 """
 
 from __future__ import annotations

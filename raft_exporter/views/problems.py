@@ -92,8 +92,8 @@ def _alert_in(check: CheckView) -> float:
 def _text(check: CheckView, times: str) -> str:
     """Return the title and the text of a problem's notification, with the check's name in brackets.
 
-    ``times`` is a phrase such as "for 3m20s", which goes into the brackets too. A sidecar of an earlier
-    release reports no title. The problem's summary and effect then replace the title and the text.
+    ``times`` is a phrase such as "for 3m20s", which goes into the brackets too. In an old bundle, a
+    problem has no title. The problem's summary and effect then replace the title and the text.
     """
     words = f"{check.title} {check.text}" if check.title else f"{check.summary} {check.effect}"
     return f"{words.strip()} ({check.check}, {times})"
