@@ -222,7 +222,9 @@ def read_records(content: bytes, source: str) -> Iterator[Record]:
             )
         while line := text.readline(MAX_LINE):
             number += 1
-            if not line.endswith("\n"):
+            if line.isspace():
+                continue
+            if not line.endswith(("\n", "]")):  # an editor can remove the last line break
                 raise StoreError(
                     f"{source}: line {number}: expected a complete line, got a truncated or oversized one"
                 )

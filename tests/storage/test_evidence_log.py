@@ -169,8 +169,16 @@ def test_a_bad_file_is_one_clear_error(content, message):
 
 
 @pytest.mark.parametrize("packed", [bytes, gzip.compress])
-@pytest.mark.parametrize(("start", "end"), [(b"", b"\r\n"), (b"\xef\xbb\xbf", b"\n")], ids=["CRLF", "BOM"])
-def test_a_file_that_an_editor_has_saved_has_the_same_records(packed, start, end):
+@pytest.mark.parametrize(
+    "saved",
+    [
+        lambda text: text.replace(b"\n", b"\r\n"),
+        lambda text: b"\xef\xbb\xbf" + text,
+        lambda text: text + b"\n \n",
+        bytes.rstrip,
+    ],
+    ids=["CRLF", "BOM", "blank lines", "no last line break"],
+)
+def test_a_file_that_an_editor_has_saved_has_the_same_records(packed, saved):
     content = HEADER + b'["judged",1.5,1.0]\n' * 2
-    saved = packed(start + content.replace(b"\n", end))
-    assert list(read_records(saved, "saved")) == list(read_records(content, "original"))
+    assert list(read_records(packed(saved(content)), "saved")) == list(read_records(content, "original"))
