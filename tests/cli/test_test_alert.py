@@ -3,14 +3,16 @@
 import json
 import re
 from collections import Counter
-from pathlib import Path
 
+import msgspec
 import pytest
 import requests
 import yaml
+from msgspec.structs import replace
 
 from raft_exporter.cli.alert_path.prometheus import Prometheus
 from tests.cli.commands import failure, run
+from tests.web.fake_sidecar import cluster, member
 
 pytestmark = pytest.mark.usefixtures("clock")
 
@@ -27,7 +29,6 @@ RECEIVERS = [
     {"name": "heartbeat", "webhook_configs": [{}]},
     {"name": "mail", "email_configs": [{}]},
 ]
-ANSWERS = Path(__file__).parents[1] / "upgrade/released/0.9.0/answers.json"
 
 
 def alert(name, *receivers, state="active", generator=PROMETHEUS):
@@ -45,13 +46,8 @@ def target(node, instance=None, **labels):
 
 def view():
     """Return the state of the sidecar of n1. Those of n2 and n3 report to it."""
-    recorded = json.loads(ANSWERS.read_text())["cluster"]
-    member, reporter = recorded["members"][0], recorded["reporters"][0]
-    ids = ("n1", "n2", "n3")
-    return recorded | {
-        "members": [member | {"id": each, "name": each, "address": f"{each}:7000"} for each in ids],
-        "reporters": [reporter | {"id": each, "credible": True} for each in ids],
-    }
+    members = (replace(member(each), address=f"{each}:7000") for each in ("n1", "n2", "n3"))
+    return json.loads(msgspec.json.encode(cluster(*members)))
 
 
 class Manager:
