@@ -31,6 +31,8 @@ PAGES = [
     *DOCS,
     *sorted((ROOT / "deploy").rglob("*.md")),
 ]
+MANUAL = [page for page in PAGES if page.name != "CHANGELOG.md"]
+"""The changelog also names what is removed."""
 
 pages = pytest.mark.parametrize("page", PAGES, ids=lambda path: str(path.relative_to(ROOT)))
 
@@ -94,7 +96,7 @@ def test_every_command_and_flag_exists(page: Path) -> None:
     assert unknown == []
 
 
-@pages
+@pytest.mark.parametrize("page", MANUAL, ids=lambda path: str(path.relative_to(ROOT)))
 def test_every_metric_exists(page: Path) -> None:
     exported = {metric.name for metric in METRICS}
     named = set(
@@ -106,7 +108,7 @@ def test_every_metric_exists(page: Path) -> None:
 
 @pytest.mark.parametrize(
     "page",
-    [page for page in PAGES if page.name not in {"api.md", "protocols.md"}],
+    [page for page in MANUAL if page.name not in {"api.md", "protocols.md"}],
     ids=lambda path: path.name,
 )
 def test_every_configuration_key_exists(page: Path) -> None:

@@ -9,7 +9,11 @@ from tests.upgrade.releases import LAST, documented
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
 
-REMOVED = {}
+REMOVED = {
+    "command rules --earlier-series": "--earlier-series",
+    "variable RAFT_EXPORTER_RULES_EARLIER_SERIES": "--earlier-series",
+    "alert RaftExporterOutdated": "RaftExporterOutdated",
+}
 """What this version has removed on purpose: the start of its names, and the words in the changelog."""
 
 
