@@ -12,11 +12,28 @@ Raft process beside this sidecar. Two fields occur in many records:
 from __future__ import annotations
 
 from enum import StrEnum
-from typing import Final
+from typing import Annotated, Final, TypeVar
 
-from msgspec import Struct
+from msgspec import Meta, Struct
 
 _DAY: Final = 86_400.0
+
+# The limits for the values in another sidecar's report. Decoders check them, and constructors do not. They
+# also apply to evidence files, so a lower limit would refuse files that users have stored.
+MAX_ENTRIES: Final = 1000
+"""The maximum length of each list, such as the members, the servers and the overrides."""
+MAX_ID: Final = 256
+MAX_ADDRESS: Final = 1024
+MAX_VOTERS: Final = 99
+"""The largest number of voters that a setting or a report may state."""
+
+_Row = TypeVar("_Row")
+Rows = Annotated[tuple[_Row, ...], Meta(max_length=MAX_ENTRIES)]
+Age = Annotated[float, Meta(ge=0, le=1e12)]
+Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
+Id = Annotated[str, Meta(min_length=1, max_length=MAX_ID)]
+Name = Annotated[str, Meta(max_length=MAX_ID)]
+Address = Annotated[str, Meta(max_length=MAX_ADDRESS)]
 
 
 def expires_soon(left: float, lifetime: float | None) -> bool:
@@ -256,11 +273,6 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """
     free_pages: int | None = None
     """The bytes of the free pages in the file of the server's database. None if that is unknown."""
-    rejects_token: bool = False
-    """The server rejects the sidecar's token.
-
-    The field exists only because sidecars of version 0.7.0 expect it in the reports of other sidecars.
-    """
 
 
 class Configuration(Struct, frozen=True, tag=True):
@@ -343,8 +355,7 @@ class TelemetryHeard(Struct, frozen=True, tag=True):
     Heartbeats are reported through the same telemetry. So if this record arrives, but no heartbeat does, the
     heartbeats have really stopped.
 
-    The Go observer uses the field ``main_loop`` to report that the main loop has run. It sends no separate
-    :class:`MainLoopWorked`, because ``rehearse`` of version 0.1.0 refuses records of an unknown type.
+    The Go observer uses the field ``main_loop`` to report that the main loop has run.
     """
 
     age: float = 0.0
@@ -513,17 +524,17 @@ class ReportedVoter(Struct, frozen=True, rename={"takes_part": "confirms"}):
     The fields have the values of :class:`raft_exporter.health.voters.standing.Voter`.
     """
 
-    peer: str
-    standing: str
-    absence: str = ""
+    peer: Id
+    standing: Id
+    absence: Name = ""
     takes_part: bool = False
 
 
 class ReportedOverride(Struct, frozen=True):
     """An override of another sidecar. ``set_at`` is a Unix time by the clock of the host where it was set."""
 
-    peer: str
-    set_at: float
+    peer: Id
+    set_at: Age
     until_online: bool = False
     author: str = ""
     reason: str = ""
@@ -538,13 +549,13 @@ class UnverifiedProblem(Struct, frozen=True):
     ``sidecars`` are the sidecars that had detected it, and ``leader`` is the member that led at that time.
     """
 
-    check: str
-    peer: str = ""
-    cause: str = ""
-    members: tuple[str, ...] = ()
-    sidecars: tuple[str, ...] = ()
-    leader: str = ""
-    missing: tuple[str, ...] = ()
+    check: Id
+    peer: Name = ""
+    cause: Name = ""
+    members: Rows[Id] = ()
+    sidecars: Rows[Id] = ()
+    leader: Address = ""
+    missing: Rows[Id] = ()
     """The voters in the label ``missing`` of the problem's alert."""
 
 
@@ -557,9 +568,9 @@ class ReportedAbsence(Struct, frozen=True):
     away.
     """
 
-    peer: str
-    age: float
-    back_for: float = 0.0
+    peer: Id
+    age: Age
+    back_for: Age = 0.0
 
 
 class ReportedGap(Struct, frozen=True):
@@ -568,8 +579,8 @@ class ReportedGap(Struct, frozen=True):
     ``is_restart`` is whether the voter's server has stopped in that time.
     """
 
-    peer: str
-    age: float
+    peer: Id
+    age: Age
     is_restart: bool = False
 
 
@@ -602,9 +613,9 @@ class WriteProbeState(Struct, frozen=True):
     """What the write probe of one sidecar shows about the writes through its own server."""
 
     result: WriteResult
-    lasted: float = 0.0
+    lasted: Age = 0.0
     """The seconds since the first of the consecutive probes that have had this ``result``."""
-    worked: float | None = None
+    worked: Age | None = None
     """The seconds since a probe last worked. None if none has."""
     is_only_slow: bool = False
     """Whether ``result`` is ``FAILED`` only because the pending probe is slow.
@@ -616,9 +627,9 @@ class WriteProbeState(Struct, frozen=True):
 
     Such a failure says nothing about the cluster.
     """
-    took: float | None = None
+    took: Age | None = None
     """The seconds that the last probe which worked has needed. None if that is unknown."""
-    late: float | None = None
+    late: Age | None = None
     """The seconds of the last probe, if it has succeeded so late that it counts as failed. Otherwise None."""
 
     @property
@@ -630,13 +641,13 @@ class WriteProbeState(Struct, frozen=True):
 class StepTimes(Struct, frozen=True):
     """How long the steps of a write took at one node, in the last minute. None: that was not measured."""
 
-    store: float | None = None
+    store: Age | None = None
     """The mean seconds of a write to the log store."""
-    append: float | None = None
+    append: Age | None = None
     """As leader: the mean seconds of ``Timer.APPEND``, in which a follower stores entries and answers."""
-    busy: float | None = None
+    busy: Age | None = None
     """The share of time for which the busier one of Raft's two threads worked."""
-    to_leader: float | None = None
+    to_leader: Age | None = None
     """The mean seconds of a round trip to the leader's sidecar. The server's own load does not affect it."""
 
 
@@ -648,81 +659,81 @@ ASSESSMENT_KEYS: Final = {
 }
 """The names under which fields of ``Assessment`` appear in reports and in evidence files.
 
-Released versions read these names, so they differ from the names in the code.
+Stored evidence files have these names, so they can't follow the names in the code.
 """
 
 
 class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
-    """What another sidecar concludes from its own evidence, besides the checks that fire there."""
+    """What another sidecar concludes from its own evidence, besides the checks that fire there.
 
-    leader: str = ""
+    ``sources/sidecars/report.py`` derives the wire format from these fields. So a new field needs a limit in
+    its type, and a default that means "can't tell": evidence files and the last release's reports lack it.
+    """
+
+    leader: Address = ""
     """The id of the leader according to the reporter. Empty if it knows none."""
-    voters: tuple[ReportedVoter, ...] = ()
-    confirming: tuple[tuple[str, str], ...] = ()
+    voters: Rows[ReportedVoter] = ()
+    confirming: Rows[tuple[Id, Name]] = ()
     """The problems that the reporting sidecar has detected, but that do not fire yet.
 
     Each is a pair of the check's name and the member's id.
     """
-    abstains: tuple[str, ...] = ()
-    """The checks on which the reporting sidecar does not vote, because it lacks the evidence."""
-    disabled: tuple[str, ...] = ()
-    overrides: tuple[ReportedOverride, ...] = ()
-    reserved: str | None = ""
+    abstains: Rows[Id] = ()
+    """The checks on which the reporting sidecar does not vote, because it has no data source for them."""
+    disabled: Rows[Id] = ()
+    overrides: Rows[ReportedOverride] = ()
+    reserved: Name | None = ""
     """The id of the member for which the reporting sidecar has reserved the next restart. Empty if none.
 
-    None stands for a sidecar before version 0.3.0, which makes no reservations. Such a sidecar counts as
-    agreeing to the restart of any member, so that it does not block an upgrade.
+    None occurs only in stored evidence files, and also means none.
     """
-    signs: tuple[tuple[str, str], ...] = ()
+    signs: Rows[tuple[Id, Name]] = ()
     """Pairs of a member's id and a :class:`Sign` that the reporter observes about that member."""
     leaderless: bool = False
     """The reporter's node runs, and has no leader."""
     applies_nothing: bool = False
     """The state machine of the reporter's node hangs."""
-    cant_tell: tuple[str, ...] = ()
+    cant_tell: Rows[Id] = ()
     """The checks that the reporting sidecar can't evaluate at present, because it lacks evidence.
 
     If that sidecar reports no problem for such a check, that does not show that the problem has ended.
     """
-    cant_tell_members: tuple[str, ...] = ()
+    cant_tell_members: Rows[Id] = ()
     """The members about which the reporter has too little evidence to vote."""
-    unverified: tuple[UnverifiedProblem, ...] = ()
-    resolved: tuple[tuple[str, str], ...] = ()
+    unverified: Rows[UnverifiedProblem] = ()
+    resolved: Rows[tuple[Id, Name]] = ()
     """The problems that the reporting sidecar has seen end in the last two minutes.
 
     Each is a pair of the check's name and the member's id.
     """
-    restarted: tuple[tuple[str, float], ...] = ()
+    restarted: Rows[tuple[Id, Age]] = ()
     """The maintenances in which the reporting sidecar has seen the member restart.
 
     Each is a pair of the member's id and the time at which the maintenance was set (``set_at``).
     """
-    uptime: float | None = None
+    uptime: Age | None = None
     """The seconds since the reporter started."""
-    absences: tuple[ReportedAbsence, ...] = ()
-    waiting: tuple[tuple[str, str, float], ...] = ()
+    absences: Rows[ReportedAbsence] = ()
+    waiting: Rows[tuple[Id, Name, Age]] = ()
     """The problems whose alerts are delayed, because a stopped member still has time to restart.
 
     Each entry has the check's name, the member's id, and the seconds of delay that are left.
     """
-    at_risk: tuple[str, ...] = ()
+    at_risk: Rows[Id] = ()
     """The members for which ``quorum_at_risk`` fires."""
-    inhibiting: tuple[tuple[str, str], ...] = ()
+    inhibiting: Rows[tuple[Id, Name]] = ()
     """The reporting sidecar's firing alerts that can inhibit other alerts.
 
     Each is a pair of the check's name and the member's id. A sidecar that has just started learns from them
     which of its own alerts are inhibited.
     """
-    outage_age: float | None = None
+    outage_age: Age | None = None
     """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
-    restart_time: float | None = None
-    """The reporter's ``cluster.restart_time``. 0: not set. None: its version does not report the setting."""
-    expected_voters: int | None = None
-    """The reporter's ``cluster.expected_voters``.
-
-    0: not set. None: its version does not report the setting.
-    """
-    departed: tuple[str, ...] = ()
+    restart_time: Age | None = None
+    """The reporter's ``cluster.restart_time``. 0: not set. None: not reported."""
+    expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
+    """The reporter's ``cluster.expected_voters``. 0: not set. None: not reported."""
+    departed: Rows[Id] = ()
     """The ids in the label ``missing`` of the reporting sidecar's alert RaftQuorumAtRisk.
 
     The field is filled only if at least one of these members is no longer a voter. Suppose that n2 fails, and
@@ -731,15 +742,12 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     these members.
     """
     write_probe: WriteProbeState | None = None
-    """The state of the reporting sidecar's write probe.
-
-    None if the probe is off, or if that sidecar is too old to have a write probe.
-    """
+    """The state of the reporting sidecar's write probe. None if the probe is off."""
     step_times: StepTimes | None = None
-    """How long the steps of a write take at the reporter's node. None if its version does not report that."""
-    gaps: tuple[ReportedGap, ...] = ()
+    """How long the steps of a write take at the reporter's node."""
+    gaps: Rows[ReportedGap] = ()
     """The recent restarts and dropouts of the voters, the oldest of each voter first."""
-    database_size: int | None = None
+    database_size: Count | None = None
     """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
 
 

@@ -19,9 +19,6 @@ from raft_exporter.cluster.evidence import ReportedRoster, Seat, ServerOpinion
 FAULT_TOLERANT: Final = 3
 """The smallest number of voters that tolerates a failure."""
 
-MAX_VOTERS: Final = 99
-"""The largest number of voters that a setting or a report may state."""
-
 _LASTING: Final = 86_400.0
 """Seconds for which the cluster must have had more voters before its intended size grows.
 

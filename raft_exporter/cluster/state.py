@@ -650,14 +650,9 @@ class ClusterState:
             self._find_removals(now)
 
     def _take_answered_ports(self, report: Report) -> None:
-        """Record which members' Raft ports have answered the reporter.
-
-        Reports up to version 0.4.0 lack ``port_answered``. In such a report, a row with an answered Raft
-        probe shows that the port has answered.
-        """
+        """Record which members' Raft ports have answered the reporter."""
         for row in report.members:
-            was_probed = row.raft is not None and row.peer != report.reporter
-            if (row.port_answered or was_probed) and (member := self.members.get(row.peer)):
+            if row.port_answered and (member := self.members.get(row.peer)):
                 member.note_port_answered()
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:

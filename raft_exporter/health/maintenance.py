@@ -125,11 +125,7 @@ class Maintenance:
 
     def supporters(self, state: ClusterState, peer: str, now: float) -> set[str]:
         """Return the voters whose sidecars have reserved the next restart for a member."""
-        return {
-            voter
-            for voter, named in self._choices(state, now).items()
-            if (self.reserved if named is None else named) == peer
-        }
+        return {voter for voter, named in self._choices(state, now).items() if named == peer}
 
     def _requests(self, state: ClusterState, active: Iterable[ReportedOverride]) -> list[ReportedOverride]:
         """Return the overrides whose members compete for the next restart.
@@ -171,13 +167,13 @@ class Maintenance:
         if named or now - min(self._starts.values()).at >= state.thresholds.suspect_after:
             self.reserved = max(waiting, key=lambda peer: named[peer])
 
-    def _choices(self, state: ClusterState, now: float) -> dict[str, str | None]:
+    def _choices(self, state: ClusterState, now: float) -> dict[str, str]:
         """Return, by voter, the member for which that voter's sidecar has reserved the next restart.
 
-        The value is empty if the sidecar has reserved none, and None if it accepts the restart of any member.
+        The value is empty if the sidecar has reserved none.
         """
         reports = state.reports.credible(state.thresholds, now)
-        choices = {peer: received.assessment.reserved for peer, received in reports.items()}
+        choices = {peer: received.assessment.reserved or "" for peer, received in reports.items()}
         choices[state.node.id or ""] = self.reserved
         return {
             peer: choices[peer]

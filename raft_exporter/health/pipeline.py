@@ -454,7 +454,7 @@ class HealthChecks:
                 if not (has_just_woken and voter.standing is Standing.COUNTS)
             ),
             confirming=tuple(key for key in findings.pending if key[0] not in self.errors),
-            abstains=tuple(sorted(reasons)),
+            abstains=tuple(sorted(name for name, why in reasons.items() if why is WhyCantTell.NO_SOURCE)),
             cant_tell=tuple(
                 sorted(name for name, why in reasons.items() if why is not WhyCantTell.NO_SOURCE)
             ),

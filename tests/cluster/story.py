@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import asdict
 
 from raft_exporter.cluster.evidence import (
+    Assessment,
     Configuration,
     HeartbeatsAnswered,
     NodeIdentity,
@@ -15,6 +16,7 @@ from raft_exporter.cluster.evidence import (
     ProbeResult,
     Report,
     ReportedMember,
+    ReportedVoter,
     Role,
     Server,
 )
@@ -27,7 +29,7 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.sources.sidecars.earlier_reports import converted
+from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.cluster_view import cluster_view, member_view, node_view
 from raft_exporter.views.recovery import plan_of
 
@@ -223,8 +225,9 @@ def row(peer, *, raft=None, **more):
 
 
 def report(reporter, *rows, **more):
-    """A report with evidence and checks only."""
-    return converted(Report(reporter=reporter, members=rows, **more))
+    """A report of another sidecar. Unless the test gives an ``assessment``, that only names the leader."""
+    more.setdefault("assessment", Assessment(leader=more.get("leader", "")))
+    return Report(reporter=reporter, members=rows, **more)
 
 
 def gone(reporter, *checks):
@@ -233,8 +236,9 @@ def gone(reporter, *checks):
 
 
 def reaches(reporter, *peers, age=0.1):
-    """A report with recent contacts to these members."""
-    return report(reporter, *(row(peer, raft=age) for peer in peers))
+    """A report with recent contacts to these members, which all count as working voters."""
+    voters = tuple(ReportedVoter(peer, Standing.COUNTS, takes_part=True) for peer in peers)
+    return report(reporter, *(row(peer, raft=age) for peer in peers), assessment=Assessment(voters=voters))
 
 
 def cannot_reach(reporter, *peers, silence=5.0):

@@ -101,7 +101,7 @@ def test_only_a_contact_contradicts_a_restored_offline_state(evidence, state):
 
 
 def test_failures_before_a_restart_count_as_flapping():
-    """Earlier versions stored only whether a member was flapping."""
+    """An old database has only whether a member was flapping."""
     story = restarted(age=100.0)
     assert story.flapping("n2")
     assert not story.flapping("n3")

@@ -58,7 +58,6 @@ def test_silence_counts_if_a_system_or_a_setting_names_the_protocol(story):
         "it has answered": probe("n3"),
         "it has closed a probe": probe("n3", Outcome.BAD_ANSWER),
         "it has answered another sidecar": report("n2", row("n3", silence=9.0, port_answered=True)),
-        "it has answered a sidecar of version 0.4.0": report("n2", row("n3", raft=9.0)),
     },
 )
 def test_silence_counts_after_any_answer(story, evidence):
@@ -73,8 +72,8 @@ def test_silence_counts_after_any_answer(story, evidence):
     {
         "it has answered": ({}, True),
         "it has not": ({"port_answered": False}, False),
-        "version 0.4.0 had contact": ({"port_answered": None}, True),
-        "version 0.4.0 had none": ({"port_answered": None, "contact_age": None}, False),
+        "a database of 0.4.0 with a contact": ({"port_answered": None}, True),
+        "a database of 0.4.0 without one": ({"port_answered": None, "contact_age": None}, False),
     },
 )
 def test_stored_state_knows_whether_the_port_has_answered(fields, counts):
@@ -86,7 +85,7 @@ def observed(story, until, *evidence):
     return story.result("n1")
 
 
-@examples("sign", {"this version": MainLoopWorked(), "version 0.4.0": MainLoopWorked(any_group=True)})
+@examples("sign", {"this group": MainLoopWorked(), "any group": MainLoopWorked(any_group=True)})
 def test_the_observer_shows_a_hung_main_loop_behind_tls(story, sign):
     closes = probe("n1", Outcome.BAD_ANSWER)
     assert observed(story, 10, closes, sign)[0] is State.ONLINE

@@ -102,7 +102,7 @@ NEWER = Report("n3", (), configuration=Configuration((N2, N3)), log=ReportedLog(
             set(),
         ),
         "n1 has joined again since": (None, 3.0, replace(NEWER, roster=HAS_LEFT), set()),
-        "a sidecar of 0.7.0": (None, 60.0, replace(NEWER, roster=HAS_LEFT, leaderless_for=None), set()),
+        "its age is unknown": (None, 60.0, replace(NEWER, roster=HAS_LEFT, leaderless_for=None), set()),
         "our own age is unknown": (None, None, replace(NEWER, roster=HAS_LEFT), set()),
     },
 )

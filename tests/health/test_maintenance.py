@@ -71,7 +71,7 @@ def test_a_maintenance_ends_after_a_reboot_and_the_next_crash_pages():
     assert sidecars.run(17).statuses() == {"critical"}
 
 
-def test_the_others_end_a_maintenance_that_an_earlier_release_keeps_reporting():
+def test_the_others_end_a_maintenance_that_a_sidecar_without_their_reports_keeps():
     sidecars = powered_off()
     sidecars.dead, sidecars.deaf = set(), {("n3", "n1"), ("n3", "n2")}
     assert muting(sidecars.restart("n3", store=True).run(40)) == {"n3"}

@@ -7,7 +7,6 @@ import pytest
 from raft_exporter.health.maintenance import Maintenance
 from tests.cluster.story import probe, unreachable
 from tests.health.sidecars import Sidecars
-from tests.health.verdict.earlier_reports import as_released
 
 
 def all_reserved(sidecars, seconds):
@@ -84,12 +83,3 @@ def test_a_short_interruption_ends_a_reservation_only_with_a_new_ip_address(new_
     for node in ("n1", "n3"):
         sidecars[node].take(unreachable("n2"), probe("n2", new_ip=new_ip))
     assert sidecars.run(45).reserved() == {"n3" if new_ip else "n2"}
-
-
-def test_released_sidecars_do_not_prevent_a_maintenance_and_theirs_come_first():
-    sidecars = Sidecars()
-    sidecars.rewrite = as_released
-    sidecars.maintain("n2")
-    assert sidecars.run(4).reserved() == {"n2"}
-    sidecars.maintain("n3")
-    assert sidecars.run(4).reserved() == {"n2"}

@@ -208,7 +208,7 @@ def test_the_page_about_recurring_interruptions_has_that_latency_too(monkeypatch
 
 
 @pytest.mark.usefixtures("sooner")
-def test_the_report_of_an_older_sidecar_names_no_place():
+def test_reports_without_step_times_name_no_place():
     sidecars = with_writes_of(1.5)
     sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
     sidecars.rewrite = lambda report: replace(report, assessment=replace(report.assessment, step_times=None))

@@ -81,7 +81,6 @@ def test_a_maintenance_lasts_while_its_member_answers_but_does_not_follow():
 
 
 def test_a_sidecar_without_an_expected_size_reports_that_the_setting_is_off():
-    """A report without the number comes from an earlier release, whose setting is unknown."""
     sidecars = Sidecars()
     sidecars["n2"].table.roster.configured = 3
     reports = sidecars.run(1)["n1"].table.reports.latest()

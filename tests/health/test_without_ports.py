@@ -127,7 +127,7 @@ def test_an_election_does_not_make_a_follower_without_a_sidecar_offline():
     assert {state for state, _ in cluster.run(2).results("n2")} <= {"unknown", "suspect"}
 
 
-def test_the_leader_is_enough_beside_sidecars_of_an_earlier_version():
+def test_the_leader_is_enough_if_no_other_sidecar_reports_the_member():
     cluster = OnABus()
     cluster.rewrite = lambda report: replace(
         report, members=tuple(row for row in report.members if row.peer != "n2" or report.reporter == "n1")

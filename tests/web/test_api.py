@@ -18,7 +18,6 @@ from raft_exporter.config.schema import AlertmanagerConfig, PrometheusConfig, Te
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.report import decode, encode
 from raft_exporter.storage.events import Entry, EntryKind, evidence_ages
 from raft_exporter.views import cluster_view
@@ -91,7 +90,7 @@ async def test_a_reload_returns_the_error_or_the_keys_that_need_a_restart(sideca
 async def test_the_report_is_served_unchanged(sidecar, client):
     response = await client.session.get("/api/v1/report")
     assert response.headers["Cache-Control"] == "no-store"
-    assert decode(await response.read(), WALL).report == converted(sidecar.report)
+    assert decode(await response.read(), WALL).report == sidecar.report
     sidecar.report = None
     assert await client.get("report") == (503, {"error": "the node's id is not known yet"})
 

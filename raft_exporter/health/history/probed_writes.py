@@ -110,10 +110,7 @@ class VoterProbe(NamedTuple):
 
     @property
     def latency(self) -> float | None:
-        """The seconds of the last write, or of a slow one that still waits. None if the probe has failed.
-
-        It is also None in the report of a sidecar before version 0.9.0.
-        """
+        """The seconds of the last write, or of a slow one that still waits. None if the probe has failed."""
         state = self.state
         if state.is_only_slow:
             return max(state.lasted, state.took or 0.0)

@@ -138,8 +138,8 @@ INHIBIT_RULES: Final = (
     # This rule covers the alerts about a failed sidecar or data source that have no label ``peer``. Those
     # with that label are inhibited by the rules for the same member, such as those of RaftPeerOffline.
     InhibitRule("RaftQuorumAtRisk", Reach.CLUSTER, _OF_SIDECAR, target_matcher='peer = ""'),
-    # A sidecar of an old version, or one that has just started, can't name the missing voters. The page that
-    # names them inhibits the page that does not.
+    # A sidecar that has just started can't name the missing voters. The page that names them inhibits the
+    # page that does not.
     InhibitRule(
         "RaftQuorumAtRisk",
         Reach.CLUSTER,

@@ -54,17 +54,12 @@ def ballot(received: ReceivedReport, problem: Problem) -> Ballot:
 def lacks_node_source(received: ReceivedReport, problem: Problem) -> bool:
     """Return whether a problem is about the reporter's own node, and the reporter lacks the data to judge it.
 
-    A report lists each check without a result in ``abstains``. It also lists the check in ``cant_tell`` if
-    the open problems of the check must stay open. One reason for that is that the sidecar has lost the data
-    source that showed such a problem.
-
-    A sidecar that has restarted, or runs version 0.4.0, does not know that it once had the data source. It
-    lists the check only in ``abstains``, which would normally let the problem end. This function finds that
-    case, so that the problem stays open.
+    A sidecar that loses the data source of an open problem lists the check in ``cant_tell``, so that the
+    problem stays open. After a restart, it does not know that it once had that source. It then lists the
+    check in ``abstains``, which would normally let the problem end. This function finds that case.
     """
-    name, assessment = problem.check.name, received.assessment
     is_its_node = problem.check.subject is Subject.NODE and problem.peer == received.report.reporter
-    return is_its_node and name in assessment.abstains and name not in assessment.cant_tell
+    return is_its_node and problem.check.name in received.assessment.abstains
 
 
 def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: Problem) -> bool:

@@ -245,8 +245,8 @@ def _is_refuted(problem: Problem, vote: Vote) -> bool:
         return True
     reports = vote.credible.values() if problem.check.needs_one_sidecar else ()
     if any(lacks_node_source(received, problem) for received in reports):
-        # Ignore ``resolved`` in the reports: version 0.4.0 reports a problem as resolved after it has only
-        # lost the data source that showed the problem.
+        # The only sidecar that can detect the problem lacks its data source now. An end that another sidecar
+        # has seen earlier does not show that the problem is still absent.
         return False
     return any(problem.key in received.assessment.resolved for received in reports)
 

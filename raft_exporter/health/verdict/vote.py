@@ -372,7 +372,7 @@ class Vote:
         example, n1 leads, n1's sidecar names n2, and n2's sidecar names n1. The result is then n2 at all
         sidecars, so they give the alert the same label.
 
-        Sidecars before version 0.5.0 name no voters, and do not count.
+        A sidecar that names no voters does not count.
         """
         lists = [named for reporter in sidecars if (named := self.recent[reporter].assessment.at_risk)]
         return self._in_most(lists) or self._in_most([named for named in lists if self.leader not in named])

@@ -164,12 +164,6 @@ class Agent(Adapter):
         self._node_id = node.id
         self._refused: dict[str, int] = {}
         """The endpoints that have refused the token, each with the number of polls until the next attempt."""
-        self._rejects_token = False
-        """Whether the server rejects the token itself, as opposed to a request that lacks a permission.
-
-        During the first ``SETTLED`` polls with a leader, the two can't be told apart, so any refusal of the
-        token sets this flag.
-        """
         self._polls_with_leader = 1
         """The number of consecutive polls that have succeeded and found the same leader."""
         self._leader: str | None = None
@@ -259,7 +253,7 @@ class Agent(Adapter):
     async def _opinion(
         self, api: Api, own: OwnServer | None, members: Configuration | None, role: Role
     ) -> ServerOpinion:
-        opinion = ServerOpinion(rejects_token=self._rejects_token)
+        opinion = ServerOpinion()
         if own is not None:
             if self._polls_with_leader:
                 await self._gossip.update(api)
@@ -315,13 +309,14 @@ class Agent(Adapter):
             reason = await self._why_refused(api, error, is_settled=is_settled)
             if reason is None:
                 raise
-            self._rejects_token = bool(self.refused_token) if is_settled else api.sends(self.auth_header)
-            may_restore = self._rejects_token and 0 < polls_with_leader < _RESTORING
+            # During the first SETTLED polls with a leader, a rejected token looks like a missing permission.
+            rejects_token = bool(self.refused_token) if is_settled else api.sends(self.auth_header)
+            may_restore = rejects_token and 0 < polls_with_leader < _RESTORING
             self._refused[SELF] = _RESTORING_PAUSE if may_restore else REFUSED_FOR
             self.hints[SELF] = f"{error}; {reason}"
             return None
         self.hints.pop(SELF, None)
-        self.refused_token, self._rejects_token = "", False
+        self.refused_token = ""
         self.data_dir, self.server_dir = own.data_dir, own.server_dir
         self.raft_requires_tls = own.raft_requires_tls
         return own

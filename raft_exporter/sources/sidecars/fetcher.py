@@ -94,13 +94,6 @@ class ReportFetcher(FetchLoop):
         self._callbacks = callbacks
         self._trust = trust
         self._authenticates = trust.authenticates(place.url)
-        self._names_member = False
-        """Whether the signed request includes the member's id.
-
-        This flag flips after each response with status 401.
-
-        Some versions of the other sidecar require the id, and others reject it.
-        """
         self._lacks_id = False
         """Whether the other sidecar's last answer was that it does not know its node's id."""
         self.hint = ""
@@ -202,7 +195,7 @@ class ReportFetcher(FetchLoop):
         keys: Secrets = () if token is None else (token,)
         if self._trust.secrets is not None:
             keys = self._trust.secrets.get(partial(self._callbacks.rejected, "token_file"))
-        return OutgoingRequest(keys, member=self.peer if self._names_member else None) if keys else None
+        return OutgoingRequest(keys) if keys else None
 
     def _context(self) -> ssl.SSLContext | bool:
         if self._trust.context is None:
@@ -224,8 +217,6 @@ class ReportFetcher(FetchLoop):
         self._lacks_id = error.reason == "no_node"
         if error.reason == "wrong_node":
             self._is_host_known = False
-        if error.reason == "unauthorized":
-            self._names_member = not self._names_member
         answered = error.outcome is Outcome.REFUSED or (
             error.outcome is Outcome.BAD_ANSWER and not self._authenticates
         )

@@ -127,7 +127,7 @@ class OtherSidecars:
         if token is None:
             report, muted = replace(report, muted=tuple(muted)), []
         shared = [each.as_sent(wall) for each in overrides]
-        return encode(report, shared, token, self._state.node, muted)
+        return encode(report, shared, token, muted)
 
     def with_address(self) -> Mapping[str, bool]:
         """Return, for each other member with a known sidecar URL, whether its reports are fetched."""

@@ -14,7 +14,6 @@ import re
 import secrets
 from collections.abc import Sequence
 from typing import Final, TypeAlias
-from urllib.parse import quote
 
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.runtime.secret import Secret, place, secret_lines
@@ -44,19 +43,17 @@ Secrets: TypeAlias = Sequence[Secret]
 class OutgoingRequest:
     """The client's side of one signed request: its ``authorization`` header, and the check of the response.
 
-    ``keys`` are the secrets to sign with. Some versions of the other sidecar require the id of the ``member``
-    in the request, and others reject it.
+    ``keys`` are the secrets to sign with.
     """
 
     __slots__ = ("_asked", "authorization")
 
-    def __init__(self, keys: Secrets, nonce: str | None = None, member: str | None = None) -> None:
+    def __init__(self, keys: Secrets, nonce: str | None = None) -> None:
         nonce = nonce or secrets.token_hex(_NONCE_BYTES)
-        name = quote(member or "", safe="")
-        about = _about(nonce, name)
+        about = nonce.encode()
         self._asked = [VerifiedRequest(about, secret) for secret in keys]
         proofs = ", previous=".join(_mac(secret, _REQUEST_LABEL, about) for secret in keys)
-        self.authorization = f"{SCHEME} nonce={nonce}{name and f', member={name}'}, proof={proofs}"
+        self.authorization = f"{SCHEME} nonce={nonce}, proof={proofs}"
 
     def is_answered_by(self, proof: str, status: int, body: bytes) -> bool:
         """Return whether the HMAC of a response is valid for one of the secrets."""
@@ -83,7 +80,8 @@ def verify_request(authorization: str | None, keys: Secrets) -> VerifiedRequest 
     if found is None:
         return None
     nonce, member, *proofs = found.groups("")
-    about = _about(nonce, member)
+    # After a response with status 401, a sidecar of 0.10.0 also names the member, and signs that name too.
+    about = (f"{nonce}\n{member}" if member else nonce).encode()
     for secret in keys:
         expected = _mac(secret, _REQUEST_LABEL, about)
         if any(_same(proof, expected) for proof in proofs):
@@ -99,8 +97,8 @@ def exchange_token(token: Secret | None) -> Secret | None:
 def prove_overrides(overrides: bytes, token: Secret) -> str:
     """Return the HMAC of the encoded overrides, keyed with the operators' token.
 
-    Versions that do not authenticate the whole report need this. The HMAC has no nonce, so it does not prove
-    that the overrides are recent.
+    The reader uses it if the response as a whole has no valid proof. The HMAC has no nonce, so it does not
+    prove that the overrides are recent.
     """
     return _mac(token, _OVERRIDES, overrides)
 
@@ -129,11 +127,6 @@ def _is_secret(line: str) -> bool:
     return (
         MIN_SECRET <= len(line) <= _MAX_SECRET and line.isascii() and line.isprintable() and " " not in line
     )
-
-
-def _about(nonce: str, member: str) -> bytes:
-    """Return what the HMAC of a request covers."""
-    return f"{nonce}\n{member}".encode() if member else nonce.encode()
 
 
 def _mac(secret: Secret, purpose: bytes, text: bytes) -> str:

@@ -2,6 +2,7 @@
 
 :func:`encode` and :func:`decode` convert between that format and ``Report`` in ``cluster/evidence.py``, which
 explains the fields. The structs here add the limits for untrusted input, and appear in the OpenAPI document.
+Those of the assessment are derived from ``Assessment``, whose fields have their own limits.
 
 A report has its sidecar's direct evidence and its own conclusions. In general, it does not repeat the
 problems that the sidecars have agreed on. There are two exceptions:
@@ -17,55 +18,54 @@ timestamps.
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Annotated, Final
+from functools import cache
+from types import UnionType
+from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta, Struct
-from msgspec.structs import asdict, replace
+from msgspec.structs import asdict, astuple, fields, replace
 
 from raft_exporter.cluster.evidence import (
-    ASSESSMENT_KEYS,
+    MAX_ADDRESS,
+    MAX_ENTRIES,
+    MAX_ID,
+    MAX_VOTERS,
+    Address,
+    Age,
     Assessment,
     Configuration,
+    Count,
+    Id,
     MemberLog,
+    Name,
     Report,
+    ReportedAbsence,
+    ReportedGap,
     ReportedLog,
     ReportedMember,
+    ReportedOverride,
     ReportedRoster,
-    Role,
+    ReportedVoter,
     Seat,
     Server,
-    Sign,
+    StepTimes,
     Suffrage,
     UnverifiedProblem,
-    WriteResult,
+    WriteProbeState,
 )
 from raft_exporter.cluster.names import HOST_NAME
-from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
-from raft_exporter.cluster.roster import MAX_VOTERS
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
-from raft_exporter.sources.sidecars.earlier_reports import converted, with_earlier_signs
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 1
 MAX_BODY: Final = 1024 * 1024
 """The maximum size of a report in bytes."""
-MAX_ENTRIES: Final = 1000
-"""The maximum number of members, of servers and of overrides."""
-
-_MAX_ID: Final = 256
-_MAX_ADDRESS: Final = 1024
 _MAX_AHEAD: Final = 86400.0
 """The largest accepted clock difference, in seconds. An override set further in the future is invalid."""
-
-_Age = Annotated[float, Meta(ge=0, le=1e12)]
-_Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
-_Id = Annotated[str, Meta(min_length=1, max_length=_MAX_ID)]
-_Name = Annotated[str, Meta(max_length=_MAX_ID)]
-_Address = Annotated[str, Meta(max_length=_MAX_ADDRESS)]
 
 
 class _Version(Struct):
@@ -74,23 +74,20 @@ class _Version(Struct):
 
 class _Log(Struct, rename={"age": "age_seconds"}):
     # The fields must have the same names as in ReportedLog, because the two are converted by name.
-    index: _Count
-    age: _Age
-    term: _Count | None = None
+    index: Count
+    age: Age
+    term: Count | None = None
 
 
 class _MemberLog(Struct, rename={"peer": "id", "last_log_index": "index", "age": "age_seconds"}):
-    peer: _Id
-    last_log_index: _Count
-    age: _Age
+    peer: Id
+    last_log_index: Count
+    age: Age
 
 
 class _Node(Struct):
-    id: _Id
+    id: Id
     address: str = ""
-    role: str = Role.UNKNOWN
-    term: int | None = None
-    """The role and term are for other programs. Sidecars do not use them."""
     isolated: bool = False
     installing_snapshot: bool = False
     heartbeat_timeout_seconds: Annotated[float, Meta(gt=0, le=600)] | None = None
@@ -100,205 +97,107 @@ class _Node(Struct):
     sealed: bool = False
     api_down: bool = False
     log: _Log | None = None
-    cluster_id: _Name = ""
-    leader: _Address = ""
-    commit_seconds: _Age | None = None
+    cluster_id: Name = ""
+    leader: Address = ""
+    commit_seconds: Age | None = None
     server_version: str = ""
-    leaderless_seconds: _Age | None = None
-    """The seconds since the node last had a leader. Sidecars before version 0.8.0 do not send it."""
+    leaderless_seconds: Age | None = None
+    """The seconds since the node last had a leader."""
     starting: bool = False
-    """The server has not finished starting. Sidecars before version 0.10.0 do not send it."""
+    """The server has not finished starting."""
 
 
 class _Server(Struct, omit_defaults=True):
-    id: _Id
-    address: _Address
+    id: Id
+    address: Address
     suffrage: Suffrage
-    name: _Name = ""
+    name: Name = ""
 
 
 class _Configuration(Struct):
     servers: Annotated[list[_Server], Meta(max_length=MAX_ENTRIES)]
-    index: _Count | None = None
+    index: Count | None = None
 
 
-_SECONDS: Final = {
-    name: f"{name}_seconds" for name in ("silence", "heartbeat", "raft", "refused_for", "host", "unconnected")
-}
+def _in_seconds(*names: str) -> dict[str, str]:
+    return {name: f"{name}_seconds" for name in names}
+
+
+_SECONDS: Final = _in_seconds("silence", "heartbeat", "raft", "refused_for", "host", "unconnected")
 
 
 class _Member(Struct, rename={"peer": "id", **_SECONDS}):
     # The fields must have the same names as in ReportedMember, because the two are converted by name.
-    peer: _Id
-    silence: _Age
-    heartbeat: _Age | None = None
-    raft: _Age | None = None
-    refusals: _Count = 0
-    refused_for: _Age = 0.0
-    host: _Age | None = None
+    peer: Id
+    silence: Age
+    heartbeat: Age | None = None
+    raft: Age | None = None
+    refusals: Count = 0
+    refused_for: Age = 0.0
+    host: Age | None = None
     unanswered: bool = False
-    unconnected: _Age | None = None
+    unconnected: Age | None = None
     never_connected: bool = False
     port_answered: bool = False
     gone: bool = False
 
 
 class _Check(Struct, omit_defaults=True):
-    check: _Id
-    peer: _Name = ""
-    cause: _Name = ""
+    check: Id
+    peer: Name = ""
+    cause: Name = ""
 
 
 class _Muted(Struct):
-    id: _Id
+    id: Id
     seconds: Annotated[float, Meta(ge=0, le=MAX_SECONDS)]
 
 
-class _Voter(Struct, rename={"peer": "id", "takes_part": "confirms"}):
-    peer: _Id
-    standing: _Id
-    absence: _Name = ""
-    takes_part: bool = False
+_WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
+    ReportedVoter: ("_Voter", {"peer": "id"}),
+    ReportedOverride: ("_Override", {"peer": "id"}),
+    UnverifiedProblem: ("_Problem", {}),
+    ReportedAbsence: ("_Absence", {"peer": "id", **_in_seconds("age", "back_for")}),
+    ReportedGap: ("_Gap", {"peer": "id", **_in_seconds("age")}),
+    WriteProbeState: ("_WriteProbe", _in_seconds("lasted", "worked", "took", "late")),
+    StepTimes: ("_StepTimes", _in_seconds("store", "append", "to_leader")),
+    Assessment: (
+        "_Assessment",
+        {"database_size": "database_size_bytes", **_in_seconds("uptime", "outage_age", "restart_time")},
+    ),
+}
+"""For the assessment and its parts: the name in the OpenAPI document, and the keys that only reports use.
+
+Evidence files have the same structs under the keys that ``cluster/evidence.py`` gives them.
+"""
 
 
-class _Override(Struct, rename={"peer": "id"}):
-    peer: _Id
-    set_at: _Age
-    until_online: bool = False
-    author: str = ""
-    reason: str = ""
-
-    def __post_init__(self) -> None:
-        self.author, self.reason = (
-            text if is_text(text, MAX_TEXT) else "" for text in (self.author, self.reason)
+@cache
+def _wire_type(kind: Any) -> Any:
+    """Return a type with the same fields, defaults and limits as ``kind``, but with the keys of a report."""
+    if kind in _WIRE_NAMES:
+        name, keys = _WIRE_NAMES[kind]
+        own = fields(kind)
+        return msgspec.defstruct(
+            name,
+            [(field.name, _wire_type(field.type), field.default) for field in own],
+            rename={field.name: field.encode_name for field in own} | keys,
         )
+    if parts := tuple(map(_wire_type, get_args(kind))):
+        origin: Any = Union if get_origin(kind) is UnionType else get_origin(kind)
+        return origin[parts]
+    return kind
 
 
-_Ids = Annotated[list[_Id], Meta(max_length=MAX_ENTRIES)]
-_Keys = Annotated[list[tuple[_Id, _Name]], Meta(max_length=MAX_ENTRIES)]
-
-
-class _Problem(Struct):
-    check: _Id
-    peer: _Name = ""
-    cause: _Name = ""
-    members: _Ids = []
-    sidecars: _Ids = []
-    leader: _Address = ""
-    missing: _Ids = []
-
-
-class _Absence(Struct, rename={"peer": "id", "age": "age_seconds", "back_for": "back_for_seconds"}):
-    peer: _Id
-    age: _Age
-    back_for: _Age = 0.0
-
-
-class _Gap(Struct, rename={"peer": "id", "age": "age_seconds"}):
-    # The fields must have the same names as in ReportedGap, because the two are converted by name.
-    peer: _Id
-    age: _Age
-    is_restart: bool = False
-
-
-class _WriteProbe(
-    Struct,
-    rename={
-        "lasted": "lasted_seconds",
-        "worked": "worked_seconds",
-        "took": "took_seconds",
-        "late": "late_seconds",
-    },
-):
-    # The fields must have the same names as in WriteProbeState, because the two are converted by name.
-    result: WriteResult
-    lasted: _Age = 0.0
-    worked: _Age | None = None
-    is_only_slow: bool = False
-    is_received: bool = True
-    took: _Age | None = None
-    late: _Age | None = None
-
-
-class _StepTimes(
-    Struct, rename={"store": "store_seconds", "append": "append_seconds", "to_leader": "to_leader_seconds"}
-):
-    # The fields must have the same names as in StepTimes, because the two are converted by name.
-    store: _Age | None = None
-    append: _Age | None = None
-    busy: _Age | None = None
-    to_leader: _Age | None = None
-
-
-class _Assessment(
-    Struct,
-    rename=ASSESSMENT_KEYS
-    | {
-        "uptime": "uptime_seconds",
-        "outage_age": "outage_age_seconds",
-        "restart_time": "restart_time_seconds",
-        "database_size": "database_size_bytes",
-    },
-):
-    # The fields must have the same names as in Assessment, because the two are converted by name.
-    leader: _Address = ""
-    voters: Annotated[list[_Voter], Meta(max_length=MAX_ENTRIES)] = []
-    confirming: _Keys = []
-    abstains: _Ids = []
-    disabled: _Ids = []
-    overrides: Annotated[list[_Override], Meta(max_length=MAX_ENTRIES)] = []
-    reserved: _Name | None = ""
-    api_expired: bool = False
-    """Whether the certificate of the node's API has expired.
-
-    Sidecars of version 0.3.0 use this field. Later versions read the same fact from ``signs``.
-    """
-    leaderless: bool | None = None
-    """The node runs, and has no leader.
-
-    Sidecars before version 0.4.0 send neither this nor the following fields.
-    """
-    applies_nothing: bool = False
-    signs: _Keys = []
-    cant_tell: _Ids = []
-    cant_tell_members: _Ids = []
-    unverified: Annotated[list[_Problem], Meta(max_length=MAX_ENTRIES)] = []
-    resolved: _Keys = []
-    restarted: Annotated[list[tuple[_Id, _Age]], Meta(max_length=MAX_ENTRIES)] = []
-    uptime: _Age | None = None
-    absences: Annotated[list[_Absence], Meta(max_length=MAX_ENTRIES)] = []
-    """How long each stopped member has been away.
-
-    Sidecars before version 0.5.0 send neither this nor the following fields.
-    """
-    waiting: Annotated[list[tuple[_Id, _Name, _Age]], Meta(max_length=MAX_ENTRIES)] = []
-    at_risk: _Ids = []
-    inhibiting: _Keys = []
-    """The check and the member of each alert that the sidecar raises, and that can inhibit other alerts.
-
-    Sidecars before version 0.6.0 send neither this nor the following field.
-    """
-    outage_age: _Age | None = None
-    restart_time: _Age | None = None
-    """The sidecar's setting ``cluster.restart_time``, in seconds.
-
-    Sidecars before version 0.7.0 send neither this nor the following fields.
-    """
-    expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
-    departed: _Ids = []
-    write_probe: _WriteProbe | None = None
-    """The state of the sidecar's write probe. Sidecars before version 0.8.0 do not send it."""
-    step_times: _StepTimes | None = None
-    """Where the time of a write goes at the sidecar's node. Sidecars before version 0.9.0 do not send it."""
-    gaps: Annotated[list[_Gap], Meta(max_length=MAX_ENTRIES)] = []
-    """The recent restarts and dropouts of the voters. Sidecars before version 0.10.0 do not send them."""
-    database_size: _Count | None = None
-    """The size of the server's database without free pages. Sidecars before version 0.10.0 do not send it."""
+if TYPE_CHECKING:
+    _Assessment = Assessment
+else:
+    _Assessment = _wire_type(Assessment)
 
 
 class _Seat(Struct):
-    id: _Id
-    name: _Name = ""
+    id: Id
+    name: Name = ""
     abandoned: bool = False
     failed: bool = False
 
@@ -322,10 +221,7 @@ class ReportDocument(Struct):
     checks: Annotated[list[_Check], Meta(max_length=MAX_ENTRIES)] = []
     """The active health checks of that sidecar."""
     assessment: _Assessment | None = None
-    """The reporting sidecar's conclusions besides ``checks``, such as which member is the leader.
-
-    Sidecars before version 0.3.0 do not send it.
-    """
+    """The reporting sidecar's conclusions besides ``checks``, such as which member is the leader."""
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
     muted_if_refused: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
@@ -339,13 +235,11 @@ class ReportDocument(Struct):
     overrides_proof: str = ""
     host_names: Annotated[dict[str, str], Meta(max_length=MAX_ENTRIES)] = {}
     """The name of each member's host or pod, by member id."""
-    opaque_ports: Annotated[dict[str, _Age], Meta(max_length=MAX_ENTRIES)] = {}
-    """The seconds since each Raft port closed a probe. Sidecars before version 0.9.0 do not send it."""
+    opaque_ports: Annotated[dict[str, Age], Meta(max_length=MAX_ENTRIES)] = {}
+    """The seconds since each Raft port closed a probe."""
     roster: _Roster | None = None
     member_logs: Annotated[list[_MemberLog], Meta(max_length=MAX_ENTRIES)] = []
-    """The log positions that the leader's autopilot reports. Sidecars before version 0.8.0 do not send it."""
-    sidecars: dict[str, msgspec.Raw] = {}
-    """Always empty, because sidecars exchange no addresses. It exists because other programs expect it."""
+    """The log positions that the leader's autopilot reports."""
 
 
 class Message(Struct, frozen=True):
@@ -366,25 +260,22 @@ def encode(
     report: Report,
     overrides: Sequence[Override] = (),
     token: Secret | None = None,
-    node: Node | None = None,
     muted_if_refused: Sequence[tuple[str, float]] = (),
 ) -> bytes:
-    """Encode a report of the sidecar of ``node``.
+    """Encode a report.
 
     The report has the overrides only if there is an operators' ``token`` to authenticate them. A member with
     an invalid id is omitted. If the Raft configuration has such a member, the whole configuration is omitted,
     because it would be wrong without that member.
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
-    members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, _MAX_ID)]
+    members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, MAX_ID)]
     causes = {(check, peer): cause for check, peer, cause in report.causes}
     document = ReportDocument(
         version=VERSION,
         node=_Node(
             id=report.reporter,
             address=report.address,
-            role=node.role if node else Role.UNKNOWN,
-            term=node.status.term if node and node.status else None,
             isolated=report.isolated,
             installing_snapshot=report.installing_snapshot,
             heartbeat_timeout_seconds=report.heartbeat_timeout,
@@ -404,18 +295,16 @@ def encode(
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
         checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
-        assessment=None
-        if report.assessment is None
-        else _encode_assessment(with_earlier_signs(report.assessment, report, node), report.reporter),
+        assessment=None if report.assessment is None else _on_wire(_for_0_10_0(report.assessment)),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
-        host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
-        opaque_ports={peer: age for peer, age in report.opaque_ports[:MAX_ENTRIES] if is_text(peer, _MAX_ID)},
+        host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, MAX_ID)},
+        opaque_ports={peer: age for peer, age in report.opaque_ports[:MAX_ENTRIES] if is_text(peer, MAX_ID)},
         roster=_encode_roster(report.roster),
         member_logs=[
             _MemberLog(log.peer, log.last_log_index, log.age)
             for log in report.member_logs[:MAX_ENTRIES]
-            if is_text(log.peer, _MAX_ID)
+            if is_text(log.peer, MAX_ID)
         ],
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
@@ -462,7 +351,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         log=None if node.log is None else ReportedLog(**asdict(node.log)),
         muted=tuple((row.id, row.seconds) for row in muted),
         causes=tuple((row.check, row.peer, row.cause) for row in document.checks if row.cause),
-        address=node.address[:_MAX_ADDRESS],
+        address=node.address[:MAX_ADDRESS],
         cluster_id=node.cluster_id,
         leader=node.leader,
         commit_seconds=node.commit_seconds,
@@ -471,80 +360,74 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         host_names=tuple(
             (peer, name)
             for peer, name in document.host_names.items()
-            if HOST_NAME.fullmatch(name) and is_text(peer, _MAX_ID)
+            if HOST_NAME.fullmatch(name) and is_text(peer, MAX_ID)
         ),
-        opaque_ports=tuple(each for each in document.opaque_ports.items() if is_text(each[0], _MAX_ID)),
+        opaque_ports=tuple(each for each in document.opaque_ports.items() if is_text(each[0], MAX_ID)),
         roster=_decode_roster(document.roster),
         member_logs=tuple(MemberLog(**asdict(log)) for log in document.member_logs),
+        assessment=_decode_assessment(document.assessment),
     )
     return Message(
-        report=_with_assessment(report, document.assessment),
+        report=report,
         overrides=tuple(override for override in overrides if override is not None),
         refused=overrides.count(None),
         fresh=proved,
     )
 
 
-def _with_assessment(report: Report, sent: _Assessment | None) -> Report:
-    if sent is None:
-        return converted(report)
-    in_problems = (peer for problem in sent.unverified for peer in _ids_in(problem))
-    _check_ids(
-        *{*(voter.peer for voter in sent.voters), *dict(sent.signs), *sent.cant_tell_members, *in_problems}
+def _for_0_10_0(assessment: Assessment) -> Assessment:
+    """Return an assessment in the form that sidecars of 0.10.0 expect, for an upgrade host by host.
+
+    - The key ``blind`` also lists the checks in ``unsure``. This version reads both forms.
+    - The key ``leaderless`` is sent even if it is false. Without it, 0.10.0 drops the sender's signs. So the
+      assessment must not be encoded with ``omit_defaults``.
+    """
+    return replace(assessment, abstains=tuple(sorted({*assessment.abstains, *assessment.cant_tell})))
+
+
+def _on_wire(value: Any) -> Any:
+    """Return an assessment, or a part of it, as its wire type.
+
+    Each list is cut to its limit, and loses the rows with an invalid id. The reader would otherwise refuse
+    the whole report.
+    """
+    if isinstance(value, Struct):
+        return _wire_type(type(value))(*map(_on_wire, astuple(value)))
+    if isinstance(value, tuple):
+        rows = [row for row in value if all(is_text(peer, MAX_ID) for peer in _ids_in(row))]
+        return [_on_wire(row) if isinstance(row, Struct) else row for row in rows[:MAX_ENTRIES]]
+    return value
+
+
+def _ids_in(row: Any) -> tuple[str, ...]:
+    """Return the ids in one row of a list of an assessment. A tuple begins with a member or a check."""
+    if isinstance(row, str):
+        return (row,)
+    if isinstance(row, tuple):
+        return row[:1]
+    if isinstance(row, UnverifiedProblem):
+        return *row.members, *row.sidecars, *row.missing
+    return (row.peer,)
+
+
+def _decode_assessment(received: _Assessment | None) -> Assessment | None:
+    if received is None:
+        return None
+    assessment = msgspec.convert(received, Assessment, from_attributes=True)
+    rows = (*assessment.voters, *assessment.signs, *assessment.cant_tell_members, *assessment.unverified)
+    _check_ids(*{peer for row in rows for peer in _ids_in(row)})
+    return replace(
+        assessment,
+        abstains=tuple(sorted(set(assessment.abstains) - set(assessment.cant_tell))),
+        overrides=tuple(
+            replace(override, author=_text_or_empty(override.author), reason=_text_or_empty(override.reason))
+            for override in assessment.overrides
+        ),
     )
-    assessment = msgspec.convert(
-        replace(sent, leaderless=bool(sent.leaderless)), Assessment, from_attributes=True
-    )
-    report = replace(report, assessment=assessment)
-    return converted(report, api_expired=sent.api_expired) if sent.leaderless is None else report
 
 
-def _ids_in(problem: _Problem | UnverifiedProblem) -> tuple[str, ...]:
-    return *problem.members, *problem.sidecars, *problem.missing
-
-
-def _encode_assessment(assessment: Assessment, reporter: str) -> _Assessment:
-    return _Assessment(
-        leader=assessment.leader,
-        voters=[_Voter(**asdict(voter)) for voter in assessment.voters if is_text(voter.peer, _MAX_ID)][
-            :MAX_ENTRIES
-        ],
-        confirming=list(assessment.confirming[:MAX_ENTRIES]),
-        abstains=list(assessment.abstains),
-        disabled=list(assessment.disabled),
-        overrides=[_Override(**asdict(override)) for override in assessment.overrides[:MAX_ENTRIES]],
-        reserved=assessment.reserved,
-        api_expired=(reporter, Sign.EXPIRED) in assessment.signs,
-        signs=[(peer, sign) for peer, sign in assessment.signs if is_text(peer, _MAX_ID)][:MAX_ENTRIES],
-        leaderless=assessment.leaderless,
-        applies_nothing=assessment.applies_nothing,
-        cant_tell=list(assessment.cant_tell),
-        cant_tell_members=[peer for peer in assessment.cant_tell_members if is_text(peer, _MAX_ID)][
-            :MAX_ENTRIES
-        ],
-        unverified=[
-            _Problem(**asdict(problem))
-            for problem in assessment.unverified[:MAX_ENTRIES]
-            if all(is_text(peer, _MAX_ID) for peer in _ids_in(problem))
-        ],
-        resolved=list(assessment.resolved[:MAX_ENTRIES]),
-        restarted=list(assessment.restarted[:MAX_ENTRIES]),
-        uptime=assessment.uptime,
-        absences=[
-            _Absence(**asdict(row)) for row in assessment.absences[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)
-        ],
-        inhibiting=list(assessment.inhibiting[:MAX_ENTRIES]),
-        outage_age=assessment.outage_age,
-        restart_time=assessment.restart_time,
-        expected_voters=assessment.expected_voters,
-        waiting=list(assessment.waiting[:MAX_ENTRIES]),
-        departed=[peer for peer in assessment.departed[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
-        write_probe=_WriteProbe(**asdict(assessment.write_probe)) if assessment.write_probe else None,
-        step_times=_StepTimes(**asdict(assessment.step_times)) if assessment.step_times else None,
-        gaps=[_Gap(**asdict(row)) for row in assessment.gaps[:MAX_ENTRIES] if is_text(row.peer, _MAX_ID)],
-        database_size=assessment.database_size,
-        at_risk=[peer for peer in assessment.at_risk[:MAX_ENTRIES] if is_text(peer, _MAX_ID)],
-    )
+def _text_or_empty(text: str) -> str:
+    return text if is_text(text, MAX_TEXT) else ""
 
 
 def _decode_configuration(received: _Configuration | None) -> Configuration | None:
@@ -560,7 +443,7 @@ def _encode_configuration(configuration: Configuration | None) -> _Configuration
     if configuration is None or len(configuration.servers) > MAX_ENTRIES:
         return None
     if not all(
-        is_text(server.id, _MAX_ID) and _is_address(server.address) for server in configuration.servers
+        is_text(server.id, MAX_ID) and _is_address(server.address) for server in configuration.servers
     ):
         return None
     return _Configuration(
@@ -589,18 +472,18 @@ def _seat_name(name: str) -> str:
 def _encode_roster(roster: ReportedRoster | None) -> _Roster | None:
     if roster is None or roster.size > MAX_VOTERS:
         return None
-    seats = (seat for seat in roster.vacancies[:MAX_VOTERS] if is_text(seat.id, _MAX_ID))
+    seats = (seat for seat in roster.vacancies[:MAX_VOTERS] if is_text(seat.id, MAX_ID))
     return _Roster(
-        roster.size, [_Seat(seat.id, seat.name[:_MAX_ID], seat.abandoned, seat.failed) for seat in seats]
+        roster.size, [_Seat(seat.id, seat.name[:MAX_ID], seat.abandoned, seat.failed) for seat in seats]
     )
 
 
 def _is_address(text: str) -> bool:
-    return not text or is_text(text, _MAX_ADDRESS)
+    return not text or is_text(text, MAX_ADDRESS)
 
 
 def _check_ids(*ids: str) -> None:
-    if not all(is_text(peer, _MAX_ID) for peer in ids) or len(set(ids)) < len(ids):
+    if not all(is_text(peer, MAX_ID) for peer in ids) or len(set(ids)) < len(ids):
         raise ReportError("malformed", "expected server ids without control characters, each once")
 
 
@@ -636,8 +519,8 @@ def is_sound(override: Override, wall: float) -> bool:
     """
     return (
         override.state in {*FORCED, ""}
-        and is_text(override.peer, _MAX_ID)
-        and (not override.node or is_text(override.node, _MAX_ID))
+        and is_text(override.peer, MAX_ID)
+        and (not override.node or is_text(override.node, MAX_ID))
         and all(not text or is_text(text, MAX_TEXT) for text in (override.author, override.reason))
         and 0 <= override.set_at <= wall + _MAX_AHEAD
         and 0 <= override.expires_at <= override.set_at + MAX_SECONDS

@@ -21,7 +21,7 @@ SEALED_WITHOUT_ID: Final = f"{WITHOUT_ID}: it is sealed"
 class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     """The answer to a request for a report, from a sidecar that does not know the id of its node yet.
 
-    It has what the sidecar does know about the node. Sidecars before version 0.8.0 send only ``error``.
+    It has what the sidecar does know about the node.
     """
 
     error: str
@@ -31,7 +31,7 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     """The Raft address that the server advertises. Only an active server reports it."""
     cluster_id: Annotated[str, Meta(max_length=256)] = ""
     removed: bool = False
-    """Whether the server regards itself as removed. Sidecars before version 0.10.0 do not send it."""
+    """Whether the server regards itself as removed."""
 
     @property
     def is_sealed(self) -> bool:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Server, ServerOpinion, Suffrage
+from raft_exporter.cluster.evidence import Assessment, Server, ServerOpinion, Suffrage
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.history.log_lag import LogHistory
@@ -150,10 +150,11 @@ def test_only_one_member_is_in_maintenance_at_a_time():
     assert advice(story, "n2").reasons == ("n3 has an override (ignore): new disk.",)
     assert advice(story, "n3").safe
     story.table.overrides["n2"] = Override(1.0, "n1", IGNORE, 9e9, "ann", "upgrade", "n2")
+    agrees = Assessment(reserved="n3")
     story.run(
         story.now + 3,
         leading(),
-        *(each for peer in story.table.members for each in (probe(peer), report(peer))),
+        *(each for peer in story.table.members for each in (probe(peer), report(peer, assessment=agrees))),
     )
     assert advice(story, "n3").safe, "it was the first one"
     assert not advice(story, "n2").safe

@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.cluster.evidence import (
+    Assessment,
     LeaderHeard,
     NodeIdentity,
     Outcome,
@@ -17,6 +17,7 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
+from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -142,7 +143,8 @@ def test_no_member_may_restart_while_a_certificate_has_expired():
 
 def test_a_voter_without_contact_to_the_leader_does_not_count():
     story = healthy()
-    story.run(12.0, leading(), *ALL, report("n3", checks=(("no_leader", ""),)))
+    leaderless = report("n3", checks=(("no_leader", ""),), assessment=Assessment(leaderless=True))
+    story.run(12.0, leading(), *ALL, leaderless)
     assert story.verdict().quorum.failure_tolerance == 0
     assert advice(story, "n2").reasons[0] == "n3 has no contact with the leader."
 

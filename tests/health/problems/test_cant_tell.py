@@ -280,18 +280,15 @@ def test_an_unverified_problem_of_one_of_five_voters_lowers_the_failure_toleranc
     assert sidecars.released() <= {"n3"}
 
 
-def test_a_full_disk_stays_if_version_0_4_0_loses_its_source():
-    def as_released(report):
-        if report.reporter != "n3" or ("disk_full", "n3") in report.checks:
-            return report
-        sent = replace(report.assessment, cant_tell=(), unverified=(), resolved=(("disk_full", "n3"),))
-        return replace(report, checks=(), assessment=sent)
-
+def test_a_missed_repair_does_not_count_while_the_node_lacks_the_source():
     case = CASES["disk_full"]
     sidecars = fired(case)
-    sidecars.rewrite = as_released
-    assert case.problem in during(sidecars, case.loss, 20)
-    assert not sidecars.advice("n1", "n2").safe
+    sidecars.deaf = {("n2", "n1"), ("n2", "n3")}
+    during(sidecars, case.repair, 20)
+    assert ("disk_full", "n3") in sidecars["n1"].health.ledger.reported_resolved()
+    during(sidecars.restart("n3"), case.loss, 20)
+    sidecars.deaf = set()
+    assert case.problem in sidecars.run(2)["n2"].agreed()
 
 
 def test_a_problem_without_its_source_ends_when_its_member_goes_offline():

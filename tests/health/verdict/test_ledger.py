@@ -18,7 +18,6 @@ from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.ledger import Ledger
-from raft_exporter.sources.sidecars.earlier_reports import converted
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
 from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
@@ -186,17 +185,6 @@ def test_only_a_sidecar_that_was_running_can_deny_that_a_removed_voter_had_died(
         sidecars.run(15).restart("n2")["n2"].take(smaller)
     sidecars.run(30)
     assert {"quorum_at_risk" in sidecars[node].agreed() for node in ("n1", "n2")} == {is_new}
-
-
-def test_a_pending_problem_of_version_0_3_0_is_no_vote_against_it():
-    def starting(report):
-        sent = replace(report, checks=(), assessment=replace(report.assessment, confirming=report.checks))
-        return converted(sent) if report.reporter == "n2" else report
-
-    sidecars = Sidecars()
-    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
-    sidecars.run(25).rewrite = starting
-    assert statuses_during(sidecars, 5) == {"critical"}
 
 
 @with_or_without_store

@@ -23,7 +23,6 @@ from raft_exporter.health.problems.inhibition import is_part
 from raft_exporter.health.voters.standing import Standing
 from tests.cluster.story import Story, examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
-from tests.health.verdict.earlier_reports import as_released
 
 ALL = ("n1", "n2", "n3")
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_offline n3")
@@ -52,12 +51,8 @@ def test_the_sidecar_beside_a_dead_node_knows_the_leader_and_the_writes():
 
 @pytest.mark.slow
 @busy_or_idle
-@pytest.mark.parametrize(
-    "rewrite", [lambda each: each, as_released], ids=["same version", "released sidecars"]
-)
-def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(writes, rewrite):
+def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(writes):
     sidecars = Sidecars(writes=writes)
-    sidecars.rewrite = rewrite
     sidecars.block("n3")
     for _ in range(50):
         sidecars.run(0.5)

@@ -1,11 +1,10 @@
 """Consul and Nomad: their agents have the same endpoints, so most tests run for both."""
 
 import asyncio
-from itertools import groupby
 
 import pytest
 
-from raft_exporter.cluster.evidence import NodeIdentity, Role, Server, ServerOpinion
+from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
@@ -335,17 +334,19 @@ async def test_a_restarted_server_that_refuses_every_token_does_not_make_them_in
 
 
 @pytest.mark.parametrize(
-    ("token", "whoami", "changes"),
+    ("token", "whoami", "is_refused"),
     [
-        ("unknown", denied(), [True]),
-        ("without the permission", returns({"Name": "raft-exporter"}), [True, False]),
-        (None, denied(), [False]),
+        ("unknown", denied(), True),
+        ("without the permission", returns({"Name": "raft-exporter"}), False),
+        (None, denied(), False),
     ],
 )
-async def test_only_an_unknown_token_stays_a_sign_of_missing_data(system, token, whoami, changes):
-    async with asking(system.node(NO_TOKEN | {WHOAMI: whoami}), system.adapter(), token=token) as polls:
-        opinions = [each for _ in range(SETTLED + 2) for each in (await polls()).of(ServerOpinion)]
-    assert [key for key, _ in groupby(each.rejects_token for each in opinions)] == changes
+async def test_only_an_unknown_token_counts_as_refused(system, token, whoami, is_refused):
+    adapter = system.adapter()
+    async with asking(system.node(NO_TOKEN | {WHOAMI: whoami}), adapter, token=token) as polls:
+        for _ in range(SETTLED + 2):
+            await polls()
+    assert bool(adapter.refused_token) is is_refused
 
 
 @pytest.mark.parametrize("after", [3, SETTLED + 21])

@@ -16,7 +16,6 @@ from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.config.schema import ReportsConfig, SidecarConfig
 from raft_exporter.sources.sidecars import fetcher as reports
 from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_places
-from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.fetcher import ReportFetcher
 from raft_exporter.sources.sidecars.refusals import no_report
@@ -59,8 +58,8 @@ async def test_a_report_is_evidence_and_its_age_is_the_duration_of_the_request()
     assert (probe.peer, probe.kind, probe.outcome) == ("n2", ProbeKind.SIDECAR, Outcome.OK)
     assert probe.host_age == 0.0
     assert 0 < probe.round_trip < 5
-    assert heard.reports[0] == replace(converted(MESSAGE.report), age=probe.round_trip)
-    assert heard.messages[0] == replace(MESSAGE, report=converted(MESSAGE.report))
+    assert heard.reports[0] == replace(MESSAGE.report, age=probe.round_trip)
+    assert heard.messages[0] == MESSAGE
     assert not heard.rejected
 
 

@@ -151,17 +151,14 @@ WITH_MEMBER = (
     "Raft-Report nonce=000102030405060708090a0b0c0d0e0f, member=n%202, "
     "proof=dbdc2657417d945cf47b5932c44d08fbb4fade644a84a76df65dfbdc994c728b"
 )
-"""A request for the report of ``n 2`` by the version 0.1.0-1. It also requires this form."""
+"""A request for the report of ``n 2`` as 0.10.0 sends it after a response with status 401."""
 
 
 def test_a_request_that_names_the_member_is_accepted():
     known = [Secret("an-example-is-no-secret")]
-    question = OutgoingRequest(known, "000102030405060708090a0b0c0d0e0f", "n 2")
-    assert question.authorization == WITH_MEMBER
     request = verify_request(WITH_MEMBER, known)
     proof = "f3924cda5837e074b72763dcfc33ede4b86137ee7d5d2a6cacbe22bfa47ce2c1"
     assert request.proof(200, BODY) == proof
-    assert question.is_answered_by(proof, 200, BODY)
     assert verify_request(WITH_MEMBER.replace("n%202", "n%203"), known) is None
     assert verify_request(WITH_MEMBER.replace("member=n%202, ", ""), known) is None
 

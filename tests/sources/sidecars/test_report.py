@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
+    MAX_ENTRIES,
     Assessment,
     Configuration,
     MemberLog,
@@ -22,20 +23,17 @@ from raft_exporter.cluster.evidence import (
     ReportedVoter,
     Seat,
     Server,
-    ServerOpinion,
     StepTimes,
     Suffrage,
     UnverifiedProblem,
     WriteProbeState,
     WriteResult,
 )
-from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.sources.sidecars.earlier_reports import converted
 from raft_exporter.sources.sidecars.proof import prove_overrides
-from raft_exporter.sources.sidecars.report import MAX_BODY, MAX_ENTRIES, Message, decode, encode
+from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode, encode
 
 TOKEN = Secret("the-token-of-the-operators")
 WALL = 1_700_000_000.0
@@ -78,7 +76,7 @@ REPORT = Report(
         leader="n1",
         voters=(ReportedVoter("n1", "counts", takes_part=True), ReportedVoter("n2", "lost", "failed")),
         confirming=(("no_leader", ""),),
-        abstains=("disk_full",),
+        abstains=("commit_slow",),
         disabled=("clock_differs",),
         overrides=(ReportedOverride("n3", WALL, until_online=True, author="ann", reason="new disk"),),
         restarted=(("n3", WALL),),
@@ -122,8 +120,6 @@ BODY = {
     "node": {
         "id": "n1",
         "address": "a:1",
-        "role": "unknown",
-        "term": None,
         "isolated": True,
         "installing_snapshot": True,
         "heartbeat_timeout_seconds": 0.5,
@@ -185,7 +181,7 @@ BODY = {
             {"id": "n2", "standing": "lost", "absence": "failed", "confirms": False},
         ],
         "confirming": [["no_leader", ""]],
-        "blind": ["disk_full"],
+        "blind": ["commit_slow", "disk_full"],
         "disabled": ["clock_differs"],
         "overrides": [
             {"id": "n3", "set_at": WALL, "until_online": True, "author": "ann", "reason": "new disk"}
@@ -193,7 +189,6 @@ BODY = {
         "restarted": [["n3", WALL]],
         "uptime_seconds": 90.0,
         "reserved": "n3",
-        "api_expired": True,
         "signs": [["n1", "expired"]],
         "leaderless": True,
         "applies_nothing": True,
@@ -258,7 +253,6 @@ BODY = {
         }
     ],
     "overrides_proof": json.loads(WRITTEN)["overrides_proof"],
-    "sidecars": {},
 }
 
 
@@ -305,7 +299,6 @@ def test_overrides_need_the_operators_token():
 
 
 def test_overrides_in_a_proved_report_need_no_proof_of_their_own():
-    """Some versions send none."""
     body = json.dumps(BODY | {"overrides_proof": ""}).encode()
     assert decode(body, WALL, TOKEN, proved=True) == replace(MESSAGE, fresh=True)
     assert decode(body, WALL, proved=True).overrides == (), "without a token, overrides are not exchanged"
@@ -314,7 +307,7 @@ def test_overrides_in_a_proved_report_need_no_proof_of_their_own():
 def test_only_version_node_and_members_are_needed_and_unknown_fields_are_skipped():
     node = {"id": "n1", "mood": "good"}
     message = read({"version": 1, "node": node, "members": [], "later": [{}]})
-    assert message == Message(report=Report("n1", (), assessment=Assessment(reserved=None)))
+    assert message == Message(report=Report("n1", ()))
 
 
 def test_another_version_takes_precedence_over_other_errors():
@@ -388,8 +381,23 @@ INVALID = {
         },
     ],
     "assessment": [
-        BODY["assessment"] | {"write_probe": probe}
-        for probe in ({}, {"result": "fine"}, {"result": "failed", "lasted_seconds": -1})
+        {"write_probe": {}},
+        {"write_probe": {"result": "fine"}},
+        {"write_probe": {"result": "failed", "lasted_seconds": -1}},
+        {"step_times": {"busy": 1e13}},
+        {"leader": "x" * 1025},
+        {"reserved": "x" * 257},
+        {"expected_voters": 100},
+        {"database_size_bytes": 2**63},
+        {"at_risk": [""]},
+        {"blind": ["disk_full"] * (MAX_ENTRIES + 1)},
+        {"waiting": [["peer_offline", "n2", -1]]},
+        {"gaps": [{"id": "n2", "age_seconds": 1}] * (MAX_ENTRIES + 1)},
+        {"unseen": ["a\nb"]},
+        {"signs": [["a\nb", "expired"]]},
+        {"voters": [{"id": "a\nb", "standing": "counts"}]},
+        {"unverified": [{"check": "disk_full", "missing": ["a\nb"]}]},
+        {"unverified": [{"check": "disk_full", "members": ["n1"] * (MAX_ENTRIES + 1)}]},
     ],
     "node": [{"id": "n\x00"}, {"id": "n1", "isolated": 1}],
 }
@@ -453,7 +461,7 @@ def test_a_configuration_that_is_too_large_is_not_encoded():
     many = tuple(Server(f"n{number}", "") for number in range(MAX_ENTRIES + 1))
     members = tuple(ReportedMember(each.id, 1.0) for each in many)
     report = Report("n1", members, configuration=Configuration(many, 1))
-    assert decode(encode(report), WALL).report == converted(Report("n1", members[:MAX_ENTRIES]))
+    assert decode(encode(report), WALL).report == Report("n1", members[:MAX_ENTRIES])
 
 
 _IDS = st.text(st.characters(exclude_categories=["Cc", "Cs", "Zl", "Zp"]), min_size=1, max_size=20)
@@ -492,7 +500,7 @@ _OVERRIDES = st.builds(
 
 @given(report=_REPORTS, overrides=st.lists(_OVERRIDES, max_size=3).map(tuple))
 def test_every_report_can_be_encoded_and_decoded(report, overrides):
-    assert decode(encode(report, overrides, TOKEN), WALL, TOKEN) == Message(converted(report), overrides)
+    assert decode(encode(report, overrides, TOKEN), WALL, TOKEN) == Message(report, overrides)
 
 
 @given(
@@ -526,12 +534,34 @@ def test_any_bytes_are_a_report_or_a_report_error(body):
     [(TOKEN, ()), (Secret("another-token-than-theirs"), (("n2", 9.0),)), (None, (("n2", 9.0),))],
 )
 def test_an_override_that_is_not_accepted_still_mutes_its_member(token, muted):
-    body = encode(replace(MESSAGE.report, muted=()), MESSAGE.overrides, TOKEN, None, [("n2", 9.0)])
+    body = encode(replace(MESSAGE.report, muted=()), MESSAGE.overrides, TOKEN, [("n2", 9.0)])
     assert decode(body, WALL, token).report.muted == muted
 
 
-@pytest.mark.parametrize(("api_down", "is_sent"), [(False, True), (True, False)])
-def test_sidecars_of_0_7_0_still_learn_that_the_server_rejects_the_token(api_down, is_sent):
-    node = Node(opinion=ServerOpinion(rejects_token=True))
-    sent = json.loads(encode(replace(REPORT, api_down=api_down), node=node))
-    assert (["n1", "rejects_token"] in sent["assessment"]["signs"]) is is_sent
+def test_an_assessment_is_sent_without_invalid_ids_and_within_the_limits():
+    odd, whole = "a\nb", REPORT.assessment
+    assessment = replace(
+        whole,
+        voters=(ReportedVoter(odd, "counts"), *whole.voters),
+        signs=((odd, "expired"), *whole.signs),
+        cant_tell_members=(odd, *whole.cant_tell_members),
+        unverified=(UnverifiedProblem("disk_full", sidecars=(odd,)), *whole.unverified),
+        gaps=whole.gaps * (MAX_ENTRIES + 1),
+    )
+    received = decode(encode(replace(REPORT, assessment=assessment)), WALL).report.assessment
+    assert received == replace(whole, gaps=whole.gaps * MAX_ENTRIES)
+
+
+def test_an_invalid_author_or_reason_in_an_assessment_is_dropped():
+    override = {"id": "n3", "set_at": WALL, "author": "a\x1b[31m", "reason": "x" * (MAX_TEXT + 1)}
+    assessment = read(BODY | {"assessment": {"overrides": [override]}}).report.assessment
+    assert assessment.overrides == (ReportedOverride("n3", WALL),)
+
+
+def test_what_only_0_10_0_expects_is_sent_but_not_needed():
+    assessment = Assessment(signs=(("n1", "other_ca"),), cant_tell=("disk_full",))
+    sent = json.loads(encode(Report("n1", (), assessment=assessment)))
+    assert read(sent).report.assessment == assessment
+    assert sent["assessment"].pop("leaderless") is False
+    assert sent["assessment"].pop("blind") == ["disk_full"]
+    assert read(sent).report.assessment == assessment

@@ -129,19 +129,6 @@ async def test_a_sidecar_without_the_secret_has_a_hint():
     assert "reports.token_file is missing here, or has a different secret" in heard.hint
 
 
-@pytest.mark.parametrize("names_member", [False, True])
-async def test_reports_of_all_versions_are_accepted(tmp_path, names_member):
-    """Some versions require the id of the member in the request, others refuse it."""
-
-    def answer(authorization):
-        accepted = ("member=n2, " in authorization) == names_member
-        return sidecar_of("n2", SECRET if accepted else ANOTHER)(authorization)
-
-    heard = await fetch(to_question(answer), 4, trust=trust(tmp_path, SECRET))
-    assert len(heard.reports) >= 3
-    assert heard.rejected == ({"unauthorized": 1} if names_member else {})
-
-
 @pytest.mark.parametrize("secret", [(), (SECRET,)])
 async def test_overrides_are_fresh_if_the_response_has_a_proof(tmp_path, secret):
     """The secret proves them, or the operators' token if there is no secret."""
