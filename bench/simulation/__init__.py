@@ -8,20 +8,23 @@ witness. Most have a restart time of 45 s. The sidecars run the product's code u
 ended. ``lab.delivery`` models the way to the receiver: scrapes every 5, 15 and 60 s, a ``group_wait`` of 1
 and 30 s, with and without direct alerts.
 
-With ``--write-faults``, a seed stands for another scenario: disks on which a write takes 1.6, 3 or 10 s,
-sidecars whose API port is closed or whose token is rejected, or a different outage shortly after a repair. A
-quarter of these clusters have a single sidecar. A write that takes more than 5 s has failed. Without the
+With ``--family write-faults``, a seed stands for another scenario: disks on which a write takes 1.6, 3 or 10
+s, sidecars whose API port is closed or whose token is rejected, or a different outage shortly after a repair.
+A quarter of these clusters have a single sidecar. A write that takes more than 5 s has failed. Without the
 write probe, no sidecar can see slow disks, so no page is due for them.
 
-With ``--firewalls``, a seed stands for a lasting firewall for the Raft port: on one host, for outgoing or
-incoming connections or both, on two hosts at once, or for one link in one direction. One of five voters can
-be dead too. Each title must then name the hosts of the firewalls, and no title or step may blame another one.
-One of three voters that can't open connections must page.
+With ``--family firewalls``, a seed stands for a lasting firewall for the Raft port: on one host, for outgoing
+or incoming connections or both, on two hosts at once, or for one link in one direction. One of five voters
+can be dead too. Each title must then name the hosts of the firewalls, and no title or step may blame another
+one. One of three voters that can't open connections must page.
 
-With ``--bad-times``, a seed stands for one of these: outages or slow writes that come and go for twelve
-minutes, writes that always take about 5 s, a revoked token in a busy cluster whose leader may then hang, or a
-firewall that spares the open connections. Without a token, a secured server shows only its commit index, and
-perhaps its leader. A page is then due after a minute without a commit.
+With ``--family bad-times``, a seed stands for one of these: outages or slow writes that come and go for
+twelve minutes, writes that always take about 5 s, a revoked token in a busy cluster whose leader may then
+hang, or a firewall that spares the open connections. Without a token, a secured server shows only its commit
+index, and perhaps its leader. A page is then due after a minute without a commit.
+
+With ``--family in-turn``, the leaders hang or freeze one after the other. With ``--family worsening``, a
+firewall spares the open connections, and writes stop later for another reason.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
@@ -36,6 +39,8 @@ notice a change. The rules:
 * Each notification needs a person, as in the examination: none in routine work, none about a healthy member,
   no second one unless the effect got worse, and none after the repair. Each ends within 90 s of the repair.
   An alert that counts bad seconds first needs the calm time that docs/development/timing.md states.
+* One incident pages once. It ends when writes have worked for a minute. A further page needs a graver effect,
+  or another alert for an outage of 45 s. After "Writes work, but may stop", an outage needs a new message.
 * What the pager last heard is true. Once a page is due, the person believes nothing better. A first page
   claims nothing worse than what was true just before it, and no firing message says that it has ended.
 * Writes that are slow, but work, do not page. Nor does a revoked token while the commits go on.

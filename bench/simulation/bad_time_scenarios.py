@@ -1,4 +1,4 @@
-"""The scenarios of ``--bad-times``, in which no single moment shows what a person must hear about writes.
+"""The scenarios of ``bad-times``, in which no single moment shows what a person must hear about writes.
 
 They are a family of their own, so that a seed without that option always stands for the same faults.
 """

@@ -32,7 +32,7 @@ from bench.simulation.needed import watched_for
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import wrong_notifications
 from bench.simulation.random_faults import Fault, end_of, script_of
-from bench.simulation.scenarios import scenario
+from bench.simulation.scenarios import FAMILIES, scenario
 from bench.simulation.truth import Truth
 from bench.simulation.twice import play_twice, seconds_of_plays
 from lab.delivery.setups import deliver
@@ -54,16 +54,12 @@ _PROBLEMS: Final = (State.OFFLINE, State.STALLED, State.ASYMMETRIC)
 class Mode(NamedTuple):
     """Which scenario a seed stands for, and whether it is played once or twice."""
 
-    write_faults: bool = False
+    family: str = ""
     twice: bool = False
-    firewalls: bool = False
-    bad_times: bool = False
 
     def faults(self, seed: int) -> list[Fault]:
         """Return the scenario of a seed."""
-        return scenario(
-            seed, write_faults=self.write_faults, firewalls=self.firewalls, bad_times=self.bad_times
-        )
+        return scenario(seed, self.family)
 
     def violations(self, seed: int, faults: Sequence[Fault], until: float) -> list[Violation]:
         """Simulate these faults, and return all broken invariants."""
@@ -72,7 +68,7 @@ class Mode(NamedTuple):
     @property
     def options(self) -> list[str]:
         """The options of the command that choose this mode."""
-        return [f"--{name.replace('_', '-')}" for name, is_on in self._asdict().items() if is_on]
+        return [f"--family={self.family}"] * bool(self.family) + ["--twice"] * self.twice
 
 
 _USUAL: Final = Mode()
@@ -240,9 +236,7 @@ def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
 @click.option("--replay", "again", type=int, help="Run only this seed, and print all states.")
 @click.option("--fault", "numbers", multiple=True, type=int, help="Only this fault of --replay. Repeatable.")
 @click.option("--shrink/--no-shrink", default=True, help="Find the fewest faults of each violation.")
-@click.option("--write-faults", is_flag=True, help="Slow disks, failing or single sidecars, second outages.")
-@click.option("--firewalls", is_flag=True, help="Lasting firewalls on one or two hosts, or for one link.")
-@click.option("--bad-times", is_flag=True, help="Faults that come and go, revoked tokens, sparing firewalls.")
+@click.option("--family", type=click.Choice(list(FAMILIES)), help="Other scenarios than the usual ones.")
 @click.option("--twice", is_flag=True, help="Play each incident twice, and only compare the two plays.")
 def main(
     *,
@@ -252,12 +246,11 @@ def main(
     shrink: bool,
     again: int | None,
     numbers: tuple[int, ...],
-    **flags: bool,
+    family: str | None,
+    twice: bool,
 ) -> None:
     """Run simulations and print what breaks an invariant."""
-    mode = Mode(**flags)
-    if mode.write_faults + mode.firewalls + mode.bad_times > 1:
-        raise click.UsageError("--write-faults, --firewalls and --bad-times: expected only one of them")
+    mode = Mode(family or "", twice)
     if again is not None:
         replay(again, numbers, mode)
         return

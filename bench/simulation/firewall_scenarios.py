@@ -1,4 +1,4 @@
-"""The scenarios of ``--firewalls``, in which the hosts that are at fault are known.
+"""The scenarios of ``firewalls``, in which the hosts that are at fault are known.
 
 They are a family of their own, so that a seed without that option always stands for the same faults.
 """

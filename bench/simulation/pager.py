@@ -26,6 +26,7 @@ from lab.judges.belief import NOTICED, Effect, Heard, first_messages, too_hopefu
 from lab.judges.blame import wrong_blame
 from lab.judges.durations import wrong_lengths
 from lab.judges.emergencies import UNKNOWN_FOR
+from lab.judges.incident import repeated_pages, untold_outages
 
 WRITES_FAIL: Final = 30.0
 AT_RISK: Final = 60.0
@@ -68,6 +69,7 @@ def wrong_notifications(world: World, history: Answers) -> Iterator[Violation]:
         found = [
             *_wrong_beliefs(world, heard, setup, effects, due),
             *wrong_messages(world, heard, effects.outages, proven, setup.delay),
+            *_wrong_incidents(world, heard, setup, effects),
             *_untrue_messages(world, heard, setup, effects),
             *_pages_for_working_writes(world, heard, setup, effects),
             *(
@@ -103,11 +105,29 @@ def _wrong_beliefs(
 ) -> Iterator[Violation]:
     if not setup.scrape_interval:
         return  # only Prometheus can confirm what a sidecar that is alone suspects
-    outages = Spans((start + FOLLOWS_WITHIN, end) for start, end in _serious_outages(world, effects))
-    for effect, spans in ((Effect.AT_RISK, due), (Effect.BLOCKED, outages)):
-        delivered = ((start + setup.delay - FASTEST.delay + FASTEST.group_wait, end) for start, end in spans)
-        for start, end in too_hopeful(heard, effect, delivered):
+    for effect, spans in ((Effect.AT_RISK, due), (Effect.BLOCKED, _due_outages(world, effects))):
+        for start, end in too_hopeful(heard, effect, _delivered(spans, setup)):
             yield Violation(Invariant.TOO_HOPEFUL, f"{effect.name}, {start:.0f} to {end:.0f} s", end - start)
+
+
+def _wrong_incidents(
+    world: World, heard: Sequence[Heard], setup: Setup, effects: Effects
+) -> Iterator[Violation]:
+    for page, earlier in repeated_pages(heard, effects.outages):
+        text = f"{page.name} at {page.at:.0f} s, after {earlier.name} at {earlier.at:.0f} s"
+        yield Violation(Invariant.REPEATED_PAGE, text)
+    for start, end in Spans(untold_outages(heard, _delivered(_due_outages(world, effects), setup))):
+        yield Violation(Invariant.UNTOLD_OUTAGE, f"{start:.0f} to {end:.0f} s", end - start)
+
+
+def _due_outages(world: World, effects: Effects) -> Spans:
+    """Return when a page about an outage must fire."""
+    return Spans((start + FOLLOWS_WITHIN, end) for start, end in _serious_outages(world, effects))
+
+
+def _delivered(due: Spans, setup: Setup) -> Iterator[Span]:
+    """Return when the receiver must have a page that must fire at these times."""
+    return ((start + setup.delay - FASTEST.delay + FASTEST.group_wait, end) for start, end in due)
 
 
 def _untrue_messages(

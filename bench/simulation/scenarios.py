@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from bench.shared.simulator.script import NODES, Service
 from bench.simulation.bad_time_scenarios import bad_time_scenario
 from bench.simulation.firewall_scenarios import firewall_scenario
+from bench.simulation.incident_scenarios import in_turn_scenario, worsening_scenario
 from bench.simulation.random_faults import (
     INTERRUPTIONS,
     LONG_INCIDENT,
@@ -38,16 +39,20 @@ _NOTIFIED: Final = 105.0
 _RESTART_TIME, _THREE = Fault(FaultKind.RESTART_TIME, ()), Fault(FaultKind.THREE_VOTERS, ())
 
 
-def scenario(
-    seed: int, *, write_faults: bool = False, firewalls: bool = False, bad_times: bool = False
-) -> list[Fault]:
-    """Return the faults and the settings of a simulation. Each option chooses another family."""
-    if bad_times:
-        return bad_time_scenario(seed)
-    if firewalls:
-        return firewall_scenario(seed)
-    if write_faults:
-        return write_scenario(seed)
+FAMILIES: Final = {
+    "write-faults": write_scenario,
+    "firewalls": firewall_scenario,
+    "bad-times": bad_time_scenario,
+    "in-turn": in_turn_scenario,
+    "worsening": worsening_scenario,
+}
+"""The scenarios besides the usual ones. A seed stands for another scenario in each family."""
+
+
+def scenario(seed: int, family: str = "") -> list[Fault]:
+    """Return the faults and the settings of a simulation."""
+    if family:
+        return FAMILIES[family](seed)
     has_probe = random.Random(f"write probe {seed}").random() < _WRITE_PROBE
     faults = [*_without_probe(seed), *[Fault(FaultKind.WRITE_PROBE, ())] * has_probe]
     return [*faults, *_differences(random.Random(f"differences {seed}"), faults)]

@@ -1,6 +1,6 @@
-"""The scenarios of ``--write-faults``, in which it is hard to tell whether writes work, and since when.
+"""The family ``write-faults``, in which it is hard to tell whether writes work, and since when.
 
-They are a family of their own, so that a seed without that option always stands for the same faults.
+They are a family of their own, so that a seed without it always stands for the same faults.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The rules about bad times, with made-up messages, and the faults that ``--bad-times`` adds."""
+"""The rules about bad times, with made-up messages, and the faults that ``bad-times`` adds."""
 
 import pytest
 

@@ -100,10 +100,9 @@ def test_a_seed_determines_the_faults_and_all_reports():
 
 def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     kinds = set()
-    for seed, family in product(
-        range(200), ({}, {"write_faults": True}, {"firewalls": True}, {"bad_times": True})
-    ):
-        faults = scenario(seed, **family)
+    usual = product(range(200), ("", "write-faults", "firewalls", "bad-times", "worsening"))
+    for seed, family in (*usual, (1, "in-turn")):  # that family plays the cluster to find each leader
+        faults = scenario(seed, family)
         kinds |= {each.kind for each in faults}
         assert all(each.span[1] < end_of(faults) - 10 for each in faults)
         assert all(set(each.nodes) <= set(script_of(faults, 0.0, seed).members) for each in faults)

@@ -37,6 +37,8 @@ class Invariant(StrEnum):
     NEEDLESS = "a notification needs no action, or blames a healthy member"
     WRONG_BLAME = "a notification omits the host of a firewall, or names another one"
     SECOND_NOTIFICATION = "one cause notifies twice"
+    REPEATED_PAGE = "one incident pages again, without a graver effect or another first step"
+    UNTOLD_OUTAGE = "the pager has heard that writes may stop, and nothing when they have stopped"
     LATE_NOTIFICATION = "a first notification comes after the repair"
     TOO_HOPEFUL = "the last messages at the pager are better than the truth"
     UNTRUE_MESSAGE = "a message claims what was not true, or fires and says that it has ended"
