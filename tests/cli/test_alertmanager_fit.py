@@ -45,6 +45,46 @@ def test_the_labels_that_group_by_lacks_are_named(group_by, what, labels):
     assert warnings(routed(group_by=group_by)) == [f"{what} can wait up to 5m behind another page. {remedy}"]
 
 
+def before_ours(*routes):
+    return SETTINGS | {"route": SETTINGS["route"] | {"routes": [*routes, *SETTINGS["route"]["routes"]]}}
+
+
+@pytest.mark.parametrize(
+    ("route", "named"),
+    [
+        ({"matchers": ['severity="critical"']}, "'severity=\"critical\"'"),
+        ({"match": {"severity": "warning"}}, "'severity=\"warning\"'"),
+        ({"match_re": {"team": "db|web"}}, "'team=~\"db|web\"'"),
+        ({}, "no matchers"),
+    ],
+)
+def test_a_route_that_hides_ours_is_named(route, named):
+    assert warnings(before_ours(route | {"receiver": "pager"})) == [
+        f"Alertmanager's route with {named} takes the alerts before their own routes do. "
+        "Move the routes of raft-exporter above it"
+    ]
+
+
+def test_a_route_that_hides_ours_is_found_at_any_depth():
+    general = {"matchers": ['severity="critical"'], "receiver": "pager"}
+    team = {"match": {"team": "db"}, "routes": SETTINGS["route"]["routes"]}
+    for routes in ([general, team], [team | {"routes": [general, *team["routes"]]}]):
+        (warning,) = warnings(SETTINGS | {"route": SETTINGS["route"] | {"routes": routes}})
+        assert warning.startswith("Alertmanager's route with 'severity=")
+
+
+@pytest.mark.parametrize(
+    "route",
+    [
+        {"match": {"team": "web"}},
+        {"match": {"severity": "critical"}, "continue": True, "receiver": "none"},
+        {"match": {"team": "db"}, "routes": SETTINGS["route"]["routes"]},
+    ],
+)
+def test_a_route_that_lets_the_alerts_reach_ours_hides_nothing(route):
+    assert warnings(before_ours(route)) == []
+
+
 def test_grouping_by_all_labels_fits():
     assert warnings(routed(group_by=["..."])) == []
 

@@ -39,8 +39,9 @@ def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str
     alerts = _examples(rules, test)
     check_tickets = _missing_inhibitions if rules.need_inhibition else _early_tickets
     try:
+        # The settings of a route that hides ours are meant for other alerts, so they need no warning.
         return [
-            *_shared_groups(routing, alerts, rules.identity),
+            *(_hiding_routes(routing, alerts) or _shared_groups(routing, alerts, rules.identity)),
             *check_tickets(routing, alerts),
             *lost_tickets(routing, _tickets(alerts)),
         ]
@@ -74,6 +75,17 @@ def _example(name: str, own: AlertLabels, test: AlertLabels) -> AlertLabels:
     of_member = dict.fromkeys(own.keys() & _OF_ONE_ALERT, test.get("peer", "n1"))
     fixed = {label: own[label] for label in own.keys() & {"severity", "check"}}
     return of_site | of_member | fixed | {"alertname": name}
+
+
+def _hiding_routes(routing: Routing, alerts: Sequence[AlertLabels]) -> list[str]:
+    """Return a warning for each route that takes alerts of raft-exporter before their own route."""
+    hiding = (route.conditions for alert in alerts for route in routing.route.hiding(alert))
+    names = (shown(", ".join(conditions)) if conditions else "no matchers" for conditions in hiding)
+    return [
+        f"Alertmanager's route with {matchers} takes the alerts before their own routes do. "
+        "Move the routes of raft-exporter above it"
+        for matchers in dict.fromkeys(names)
+    ]
 
 
 def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: set[str]) -> Iterator[str]:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import warnings
 from collections import Counter
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
 from typing import Any, Final, TypeAlias
 
@@ -59,6 +59,38 @@ class Route(Struct):
                 if not child.continues:
                     break
         return found or [own]
+
+    def hiding(self, alert: AlertLabels) -> Iterator[Route]:
+        """Yield each route below this one that keeps an alert from a later route for raft-exporter's alerts.
+
+        Alertmanager stops at the first route that matches, unless it has ``continue``.
+        """
+        matching = self._matching(alert)
+        for number, route in enumerate(matching, 1):
+            yield from route.hiding(alert)
+            if not route.continues:
+                if not route.is_for_raft(alert) and any(
+                    each.is_for_raft(alert) for each in matching[number:]
+                ):
+                    yield route
+                return
+
+    def is_for_raft(self, alert: AlertLabels) -> bool:
+        """Return whether this route, or one below it that matches an alert, names raft-exporter's alerts."""
+        names_ours = any(map(_RAFT_ALERT.match, self.conditions))
+        return names_ours or any(each.is_for_raft(alert) for each in self._matching(alert))
+
+    def _matching(self, alert: AlertLabels) -> list[Route]:
+        return [each for each in self.routes if _selects(alert, each.matchers, each.match, each.match_re)]
+
+    @property
+    def conditions(self) -> list[str]:
+        """All matchers of the route, including those in a deprecated form."""
+        return [
+            *self.matchers,
+            *(f'{name}="{value}"' for name, value in self.match.items()),
+            *(f'{name}=~"{value}"' for name, value in self.match_re.items()),
+        ]
 
 
 _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
