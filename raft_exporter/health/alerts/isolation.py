@@ -26,11 +26,21 @@ NETWORK_OR_POWER: Final = Cause(
     f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
     effect=WriteEffect.MAY_BE_BLOCKED,
 )
-IN_DOUBT: Final = (
-    "No sidecar that Prometheus scrapes can reach a majority of the voters. If the network is partitioned, "
-    "the other side may still work."
-)
-"""The text of the page. Prometheus can be on the smaller side of a partition, together with this sidecar."""
+
+
+def is_half_lost(state: ClusterState) -> bool:
+    """Return whether this node reaches exactly half of the voters. Neither half is a majority."""
+    return 2 * len(lost_voters(state)) == len(state.members.voters)
+
+
+def in_doubt(state: ClusterState) -> str:
+    """Return the text of the page. Prometheus can be on the smaller side of a partition too."""
+    if is_half_lost(state):
+        return "Half of the voters are unreachable, and neither half is a majority."
+    return (
+        "No sidecar that Prometheus scrapes can reach a majority of the voters. If the network is "
+        "partitioned, the other side may still work."
+    )
 
 
 def lost_voters(state: ClusterState) -> list[str]:

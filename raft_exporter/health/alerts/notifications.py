@@ -19,7 +19,7 @@ from msgspec.structs import astuple, replace
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET, explaining_ticket
-from raft_exporter.health.alerts.isolation import IN_DOUBT, implied_loss, own_name, who_is_lost
+from raft_exporter.health.alerts.isolation import implied_loss, in_doubt, is_half_lost, own_name, who_is_lost
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
@@ -239,7 +239,7 @@ def worded(
     if sidecar.namespace:
         step = with_pod_command(step, present, state, sidecar)
     if is_suspicion:
-        history, detail = _as_suspicion(problem, history, detail)
+        history, detail = _as_suspicion(problem, state, history, detail)
     return replace(
         problem,
         peer_label=problem.peer or introduced.id,
@@ -265,13 +265,14 @@ def _usual_effect(problem: Problem, *, is_suspicion: bool) -> WriteEffect | None
     return check.effect_for(cause)
 
 
-def _as_suspicion(problem: Problem, summary: str, detail: str) -> tuple[str, str]:
+def _as_suspicion(problem: Problem, state: ClusterState, summary: str, detail: str) -> tuple[str, str]:
     """Return the summary and the details of a problem that no other sidecar confirms."""
     # The usual summary says that no sidecar can see a leader. A suspicion is written to the event log even if
     # other sidecars do see one, so its summary speaks only for this sidecar.
     if problem.check is WRITES_UNKNOWN and problem.cause not in SEE_LEADER:
         return "This sidecar can't see a leader.", detail
-    return summary, joined(detail, _SUSPECTED) if problem.check.meaning.claims_no_majority else detail
+    may_work = problem.check.meaning.claims_no_majority and not is_half_lost(state)
+    return summary, joined(detail, _SUSPECTED) if may_work else detail
 
 
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
@@ -374,7 +375,7 @@ def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float,
     it.
     """
     problem = worded(implied_loss(state, sidecar, since), state, sidecar)
-    text = joined(IN_DOUBT, problem.text)
+    text = joined(in_doubt(state), problem.text)
     # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
     # rules prefer the text of a sidecar that knows the real cause.
     problem = replace(problem, text=text, lasting_text=text, cause=None)

@@ -1,5 +1,7 @@
 """The texts of a lost quorum: who is lost, how many must return, and how it has ended."""
 
+import re
+
 import pytest
 from msgspec.structs import replace
 
@@ -36,6 +38,17 @@ def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_ma
     page = survivor()["n2"].health.exported.series[LOST].problem
     assert page.title == "Writes may be blocked. n1 and n3 are unreachable from n2. The quorum is lost."
     assert "If the network is partitioned, the other side may still work." in page.text
+
+
+@pytest.mark.parametrize(("voters", "gone"), [(2, {"n2"}), (4, {"n3", "n4"})])
+def test_no_text_says_that_the_other_half_of_the_voters_may_work(voters, gone):
+    sidecars = Sidecars(voters)
+    sidecars.dead, sidecars.stopped, sidecars.leader = gone, gone, ""
+    page = sidecars.run(40)["n1"].health.exported.series[LOST].problem
+    assert page.text.startswith("Half of the voters are unreachable, and neither half is a majority.")
+    suspected = sidecars.view("n1").health.suspected
+    for text in (page.text, suspected.text, suspected.summary):
+        assert not re.search("may still work|cluster works|No other sidecar", text)
 
 
 @pytest.mark.parametrize(
