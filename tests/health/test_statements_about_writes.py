@@ -135,6 +135,30 @@ def test_a_record_that_stays_unknown_pages_if_the_probes_have_measured_writes_be
     assert "no commit was seen for a minute" in series(sidecars, "n2", UNKNOWN).problem.summary
 
 
+def without_the_leaders_sidecar(*, writes):
+    """A standby of Vault asks the active server who leads, so it names no leader while that server hangs."""
+    sidecars = Sidecars(writes=True).run(10)
+    sidecars.stopped, sidecars.writes = {"n1"}, writes
+    sidecars.status = {node: {"leader_id": None} for node in NODES}
+    return sidecars
+
+
+def test_a_leader_that_hangs_without_its_sidecar_pages_without_the_probe():
+    sidecars = without_the_leaders_sidecar(writes=False)
+    assert pages(sidecars.run(55)) == set()
+    assert pages(sidecars.run(15)) == {UNKNOWN}
+
+
+def test_commits_make_up_for_the_leaders_sidecar():
+    assert pages(without_the_leaders_sidecar(writes=True).run(70)) == set()
+
+
+def test_an_idle_cluster_whose_followers_name_the_leader_needs_no_sidecar_there():
+    sidecars = Sidecars().run(10)
+    sidecars.stopped = {"n1"}
+    assert pages(sidecars.run(70)) == set()
+
+
 def test_it_does_not_page_if_the_probes_have_never_measured_anything():
     sidecars = without_leader_or_probes(only_sidecar("n2")).restart("n2")
     assert pages(sidecars.run(70)) == set()

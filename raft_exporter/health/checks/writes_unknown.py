@@ -11,7 +11,7 @@ from itertools import chain, islice
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.cluster.states import DOWN, NEVER
+from raft_exporter.cluster.states import DOWN
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import (
     Cause,
@@ -83,9 +83,10 @@ OWN_PROBE_FAILS: Final = Cause(
 )
 _NO_COMMIT_SEEN: Final = Cause(
     "no_commit_seen",
-    "Try a write. Then run raft-exporter doctor on {member}: it shows what the sidecar lacks, and the error "
-    "of the write probe. Do not restart a server without knowing the cause.",
-    "The write probes have no result, and no commit was seen for a minute.",
+    "Try a write. If it fails, run raft-exporter doctor on each server, and check the leader's disk. If it "
+    "works, run that command on {member}: it shows what the sidecar lacks. Do not restart a server without "
+    "knowing the cause.",
+    "The sidecars can't check them, and no commit was seen for a minute.",
 )
 SEE_LEADER: Final = (_TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMIT_SEEN)
 """The causes that can occur while the sidecar sees a leader."""
@@ -100,11 +101,11 @@ def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
 def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the reasons to doubt writes for a sidecar whose token is not rejected.
 
-    Write probes that have lost their results add nothing to another page.
+    If the record of writes could tell before, it has lost a source, and the cause does not matter. For
+    example, the leader's sidecar dies, and then its disk hangs. That doubt adds nothing to another page.
     """
     yield from _sees_no_leader(inputs)
-    has_lost_probes = inputs.writes.probes.is_on and inputs.writes.quick_at > NEVER
-    if has_lost_probes and _sees_no_commit(inputs, is_covered=inputs.has_page):
+    if inputs.writes.unproven.could_tell and _sees_no_commit(inputs, is_covered=inputs.has_page):
         yield _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN))
 
 
