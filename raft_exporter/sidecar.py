@@ -45,6 +45,7 @@ from raft_exporter.runtime.this_host import booted_at, pod_namespace, short_name
 from raft_exporter.runtime.units import PLAIN, own_instance
 from raft_exporter.sources.certificate_files import CertificateFiles
 from raft_exporter.sources.disk import DataDirectory
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.node_sources import NodeSources, check_tls
 from raft_exporter.sources.observer.source import ObserverSource
 from raft_exporter.sources.probe.source import ProbeSource
@@ -129,14 +130,21 @@ class Sidecar:
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._access = Access(self._rejected)
-        self._others = OtherSidecars(self.state, self._take, self.overrides.take, lambda: self._access.token)
+        self._lookups = NameLookups()
+        self._others = OtherSidecars(
+            self.state, self._take, self.overrides.take, lambda: self._access.token, self._lookups
+        )
         self._introductions = Introductions()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._node = NodeSources(
             self.state, self._take, self._now, lambda: self._stored_node, is_in_pod=bool(self._namespace)
         )
         self._probing = ProbeSource(
-            self.state, self._take, lambda: self._node.kind, lambda: self._node.raft_requires_tls
+            self.state,
+            self._take,
+            lambda: self._node.kind,
+            lambda: self._node.raft_requires_tls,
+            self._lookups,
         )
         self._environment_token = token
         self._server = self._make_server()
@@ -430,6 +438,7 @@ class Sidecar:
             node_failure=self._node.failure,
             clocks=dict(self._others.clocks),
             other_scheme=self._others.with_other_scheme(),
+            name_server_fails=self._lookups.name_server_fails,
             write_probe=self._node.write_probe.log.state(self._now()) if self._node.write_probe else None,
             test_alert=self._real() < self._test_alert_until,
             disabled=frozenset(self._config.checks.disabled),

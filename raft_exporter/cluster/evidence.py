@@ -95,6 +95,8 @@ class Sign(StrEnum):
 
     UNRESOLVED = "unresolved"
     """The host name in the member's address does not resolve."""
+    NAME_SERVER_FAILS = "name_server_fails"
+    """The member's host gets no answer from the name server for most of the members' names."""
     EXPIRED = "expired"
     """The member's certificate has expired."""
     CERTIFICATE_LACKS_NAME = "certificate_lacks_name"

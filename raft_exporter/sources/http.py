@@ -8,6 +8,7 @@ from msgspec import Struct
 
 if TYPE_CHECKING:
     import aiohttp
+    from aiohttp.abc import AbstractResolver
 
 
 class HttpAnswer(Struct, frozen=True):
@@ -18,15 +19,17 @@ class HttpAnswer(Struct, frozen=True):
     body: bytes
 
 
-def open_session(socket: str = "") -> aiohttp.ClientSession:
+def open_session(socket: str = "", resolver: AbstractResolver | None = None) -> aiohttp.ClientSession:
     """Create a session without proxy, cookies and decompression.
 
-    If ``socket`` is the path of a Unix socket, the session connects only to that socket.
+    If ``socket`` is the path of a Unix socket, the session connects only to that socket. ``resolver``
+    replaces aiohttp's lookup of host names.
     """
     import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
 
+    connector = aiohttp.UnixConnector(socket) if socket else aiohttp.TCPConnector(limit=0, resolver=resolver)
     return aiohttp.ClientSession(
-        connector=aiohttp.UnixConnector(socket) if socket else aiohttp.TCPConnector(limit=0),
+        connector=connector,
         cookie_jar=aiohttp.DummyCookieJar(),
         auto_decompress=False,
         trust_env=False,

@@ -21,6 +21,7 @@ from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.voters.cause_signs import without_name_server
 from raft_exporter.health.write_sentences import STILL_SLOW, WriteEffect
 
 Proof: TypeAlias = Callable[[RestartQuestion], Iterator[str]]
@@ -58,6 +59,17 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
         is_seen = (asked.peer, sign) in signs and check.name not in disabled
         if is_seen or any(ticket.present.cause is cause for ticket in tickets):
             yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
+
+
+def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that the name server works on all hosts. After a restart, each connection needs a lookup.
+
+    The probes prove nothing here, because they use the last addresses. The sign counts at once, before its
+    ticket is due.
+    """
+    if hosts := without_name_server(asked.health.signs(asked.state, asked.now)):
+        where = asked.state.names_of(hosts)
+        yield f"The name server is failing on {where}. A server that restarts can't reconnect."
 
 
 def _may_stop_leading(asked: RestartQuestion) -> Iterator[str]:
@@ -154,7 +166,12 @@ def _about_peer(asked: RestartQuestion) -> TemplateContext:
     return TemplateContext.of(asked.state.members, asked.state.name_of, asked.health.sidecar, [asked.peer])
 
 
-OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (_can_unseal, _can_come_back, _may_stop_leading)
+OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (
+    _can_unseal,
+    _can_come_back,
+    _can_find_members,
+    _may_stop_leading,
+)
 """The proofs about the server itself. A server that is down needs none of them."""
 OF_REPAIR: Final[tuple[Proof, ...]] = (_can_reconnect, _is_not_leaderless, quorum_remains)
 """The proofs about the cluster, for a voter that seems lost, or for a leader that blocks writes."""

@@ -17,6 +17,7 @@ from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import MEANINGS, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import participation
+from raft_exporter.health.voters.cause_signs import without_name_server
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
 
 SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
@@ -249,8 +250,13 @@ def _other_names_resolve(inputs: CheckInput) -> bool:
 
 
 def details(inputs: CheckInput, peers: Collection[str]) -> str:
-    """Return up to two sentences about these members: a new address, a name that fails in DNS, or a crash."""
+    """Return up to two sentences about these members: a new address, a name that fails in DNS, or a crash.
+
+    A failing name server comes first, because no member can return until it is repaired.
+    """
     sentences = []
+    if hosts := without_name_server(inputs.signs):
+        sentences.append(f"The name server is failing on {inputs.state.names_of(hosts)}, so repair that too.")
     for peer in sorted(peers, key=inputs.name):
         if address := new_address(inputs, peer):
             whose = "Its" if len(peers) == 1 else f"{inputs.name(peer)}'s"

@@ -29,6 +29,7 @@ from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUE
 from raft_exporter.health.checks.slow_writes import too_slow
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
+from raft_exporter.health.voters.cause_signs import without_name_server
 from raft_exporter.health.write_sentences import WriteEffect, joined
 
 _STUCK: Final = 30.0
@@ -85,6 +86,12 @@ RECURRING: Final = Cause(
     blocks_writes=False,
     effect=WriteEffect.OFTEN_BLOCKED,
 )
+_NAME_SERVER: Final = Cause(
+    "name_server",
+    "Repair the name server, or the network to it: the servers need it for an election. Test it with getent "
+    "hosts. Then start any voter that is down.",
+    "The name server is failing, and the cluster has no leader.",
+)
 PREVENT_ELECTIONS: Final = (
     *(cause for sign, cause in causes.BY_SIGN.items() if MEANINGS[sign].failure is not Failure.MEMBERSHIP),
     causes.NO_POD,
@@ -140,6 +147,8 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
         return Finding(cause=_NOT_ACTIVE)
     if finding := with_sign(inputs):
         return finding
+    if hosts := without_name_server(inputs.signs):
+        return Finding(cause=_NAME_SERVER, detail=f"Lookups fail on {state.names_of(hosts)}.")
     if crashing := [peer for peer in inputs.voters if state.members[peer].is_flapping(inputs.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
     if has_seal and inputs.trends.elections.changing_since is None:
@@ -176,6 +185,7 @@ NO_LEADER: Final = HealthCheck(
         _AT_LOOPBACK,
         NO_ELECTION_OR_AUDIT,
         *PREVENT_ELECTIONS,
+        _NAME_SERVER,
         causes.CRASHES,
         SHORT_LIVED,
         RECURRING,

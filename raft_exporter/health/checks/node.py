@@ -357,6 +357,20 @@ def _votes_without_api(inputs: CheckInput) -> bool:
     return inputs.state.is_api_closed and (counts or takes_part)
 
 
+_NAME_SERVER: Final = Cause(
+    "name_server",
+    "Repair the name server, or the network to it, and test with getent hosts on {member}. Until then, "
+    "restart no server or sidecar, because it could not find the others.",
+    "The name server is failing.",
+)
+"""The cause while most Raft addresses get no answer in DNS. Open connections work, but new ones fail.
+
+The summary names no host, so that the problems of all sidecars have one title, and are shown as one.
+"""
+_NAME_SERVER_AFTER: Final = 30.0
+"""Seconds for which the name server must fail before its ticket opens. A single name gets the same time."""
+
+
 def _source_down(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the sidecar gets no data from a source, although its server is not down."""
     own, down = inputs.state.own, _down_sources(inputs)
@@ -372,6 +386,9 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
         yield Finding(cause=cause, detail="Its sidecar does not accept it for the API.")
     elif _votes_without_api(inputs):
         yield Finding(cause=_VOTES_WITHOUT_API)
+    elif inputs.sidecar.name_server_fails and not inputs.state.isolated:
+        # A host that is cut off reaches no name server either, and has an alert of its own.
+        yield Finding(cause=_NAME_SERVER, raise_after=_NAME_SERVER_AFTER)
     elif down:
         cause = _API_FAILURES.get(inputs.sidecar.node_failure)
         why = f" ({inputs.sidecar.node_error})" if inputs.sidecar.node_error else ""
@@ -396,6 +413,7 @@ SOURCE_DOWN: Final = HealthCheck(
         *_REJECTED_BY_SERVERS.values(),
         EXPIRED_CLIENT_CERTIFICATE,
         _VOTES_WITHOUT_API,
+        _NAME_SERVER,
     ),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),

@@ -91,6 +91,8 @@ class SidecarStatus(Struct, frozen=True):
     """The seconds by which the clock of each other sidecar is ahead of this one's, by member id."""
     other_scheme: frozenset[str] = frozenset()
     """The members whose sidecar uses TLS although this one does not, or the other way round."""
+    name_server_fails: bool = False
+    """Whether most of the members' names get no answer, so that the sidecar uses their last addresses."""
     booted_at: float = 0.0
     """The Unix time at which this host booted, or 0."""
     uses_reports: bool = True

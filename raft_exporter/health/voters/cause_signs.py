@@ -36,12 +36,18 @@ def all_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
     return signs
 
 
+def without_name_server(signs: ObservedSigns) -> set[str]:
+    """Return the members on whose hosts the name server fails."""
+    return {peer for peer, sign in signs if sign == Sign.NAME_SERVER_FAILS}
+
+
 def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -> Iterator[tuple[str, Sign]]:
     """Yield each member with a fault that this sidecar observes, such as an expired certificate."""
     of_node = (
         sidecar.api_sign,
         Sign.NOT_JOINED if sidecar.has_not_joined else None,
         Sign.TOKEN_REFUSED if sidecar.refused_token else None,
+        Sign.NAME_SERVER_FAILS if sidecar.name_server_fails else None,
         Sign.UNLISTED if voter_input.own_id in voter_input.unlisted else None,
         trends.certificate_change,
         Sign.SNAPSHOTS_DELETED if trends.snapshots.are_deleted else None,

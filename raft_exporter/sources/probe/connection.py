@@ -12,15 +12,14 @@ import errno
 import socket
 import struct
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
 from contextlib import suppress
-from typing import Any, Final, Generic, TypeAlias, TypeVar, cast
+from typing import Any, Final, Generic, TypeVar, cast
 
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.runtime.errors import WireError
+from raft_exporter.sources.name_lookups import NameLookups
 
 R = TypeVar("R")
-_AddressInfo: TypeAlias = tuple[int, int, int, str, tuple[Any, ...]]
 
 _KEEPALIVE: Final = 1
 """The interval of TCP keepalives in seconds. The kernel allows no shorter one."""
@@ -47,16 +46,19 @@ _LOCAL_ERRORS: Final = frozenset(
 )
 
 
-async def connect(host: str, port: int, *, dead_after: float, patience: float) -> socket.socket:
+async def connect(
+    host: str, port: int, *, dead_after: float, patience: float, lookups: NameLookups | None = None
+) -> socket.socket:
     """Connect to ``host`` within ``patience`` seconds, and return the non-blocking socket.
 
     Each address of the host gets an equal share of the time. OSError if all fail: a refusal takes precedence
-    over a timeout, and a timeout over a local error. A failed name lookup is a local error.
+    over a timeout, and a timeout over a local error. A failed name lookup is a local error. ``lookups`` has
+    the addresses from earlier connections, for use while the name server fails.
 
     If the HOST acknowledges nothing for ``dead_after`` seconds, the kernel ends the connection with
     ETIMEDOUT. If only the process is silent, the host still acknowledges, and the connection stays open.
     """
-    addresses = await _look_up(host, port, patience)
+    addresses = await (lookups or NameLookups()).look_up(host, port, patience)
     errors: list[OSError] = [OSError(errno.EADDRNOTAVAIL, f"no address for {host}")]
     for family, kind, proto, _, address in addresses:
         try:
@@ -102,25 +104,6 @@ def host_silence(sock: socket.socket) -> float | None:
         return None
     milliseconds: int = _LAST_ACK_RECV.unpack(info)[0]
     return max(milliseconds / 1000 - _TICK, 0.0)  # subtract a tick, so that the silence is never overstated
-
-
-async def _look_up(host: str, port: int, patience: float) -> Sequence[_AddressInfo]:
-    """Return the socket addresses of a host, which is an IP address or a name.
-
-    An IP address is converted at once. A name is looked up in a thread, because a slow DNS server would
-    otherwise block the event loop. That lookup fails after ``patience`` seconds.
-    """
-    try:
-        return socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_NUMERICHOST)
-    except socket.gaierror:
-        pass
-    except UnicodeError as error:
-        raise socket.gaierror(socket.EAI_NONAME, f"{host!r} is not a host name: {error}") from error
-    try:
-        async with asyncio.timeout(patience):
-            return await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    except TimeoutError as error:
-        raise socket.gaierror(socket.EAI_AGAIN, f"{host!r} was not found in time") from error
 
 
 def _set_keepalive(sock: socket.socket, dead_after: float) -> None:

@@ -20,6 +20,7 @@ from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.member_tasks import Clock
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.probe.connection import R, outcome_of
 from raft_exporter.sources.probe.timing import Schedule, Timing
 from raft_exporter.sources.tls import sign_of
@@ -81,6 +82,8 @@ class Prober(ABC, Generic[R]):
         self.timing = timing
         self.lacks_tls = False
         """The port is known to require TLS, but ``probe.tls`` is not set. No request is then sent."""
+        self.lookups = NameLookups()
+        """Finds the member's IP address. All probers of a sidecar share one, to compare their names."""
         self._take_result = report
         self._connection: Channel[R] | None = None
         self._schedule = Schedule()

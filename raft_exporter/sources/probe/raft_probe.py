@@ -19,6 +19,7 @@ from raft_exporter.config.addresses import parse_address
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.runtime.errors import ConfigError, GrpcError, WireError
 from raft_exporter.runtime.text import is_text, shown
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.probe.connection import Connection, connect
 from raft_exporter.sources.probe.prober import Channel, Prober
 from raft_exporter.sources.probe.raft_port import PLAIN, PortProtocol
@@ -65,10 +66,19 @@ class RaftConnection(Connection[Reply]):
         self._pause = self._probe_due = 0.0
 
     @classmethod
-    async def open(cls, host: str, port: int, timing: Timing, protocol: PortProtocol = PLAIN) -> Self:
+    async def open(
+        cls,
+        host: str,
+        port: int,
+        timing: Timing,
+        protocol: PortProtocol = PLAIN,
+        lookups: NameLookups | None = None,
+    ) -> Self:
         """Connect within ``timing.timeout`` seconds. OSError if that fails."""
         tls = protocol.layer(host)
-        sock = await connect(host, port, dead_after=timing.dead_after, patience=timing.timeout)
+        sock = await connect(
+            host, port, dead_after=timing.dead_after, patience=timing.timeout, lookups=lookups
+        )
         loop = asyncio.get_running_loop()
         _, connection = await loop.create_connection(lambda: cls(sock, protocol, tls), sock=sock)
         return connection
@@ -165,7 +175,7 @@ class RaftProber(Prober[Reply]):
         """Whether the port ignores the open probe, although other evidence shows a working main loop."""
 
     async def _open(self, timing: Timing) -> RaftConnection:
-        return await RaftConnection.open(*self.address, timing, self._protocol)
+        return await RaftConnection.open(*self.address, timing, self._protocol, self.lookups)
 
     def _is_due_for_renewal(self, connection: Channel[Reply]) -> bool:
         """Keep the connection to a node at term 0, which would log the first probe on each new one."""

@@ -19,6 +19,7 @@ from raft_exporter.runtime.errors import ConfigError, NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.watched_files import WatchedFiles
 from raft_exporter.sources.member_tasks import PerMember
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of
 from raft_exporter.sources.probe.raft_port import RAFT_PORTS, PortProtocol
 from raft_exporter.sources.probe.raft_probe import RaftProber, TcpProber
@@ -50,7 +51,7 @@ class ProbeSource:
     """Runs one prober for each member.
 
     ``kind`` returns the system that the node runs, if it is known. ``requires_tls`` returns whether the Raft
-    port of the node is known to require TLS.
+    port of the node is known to require TLS. ``lookups`` finds the members' IP addresses.
     """
 
     def __init__(
@@ -59,11 +60,13 @@ class ProbeSource:
         take: Callable[[Evidence], None],
         kind: Callable[[], ApiKind | None],
         requires_tls: Callable[[], bool] = bool,
+        lookups: NameLookups | None = None,
     ) -> None:
         self._state = state
         self._take = take
         self._kind = kind
         self._requires_tls = requires_tls
+        self._lookups = lookups or NameLookups()
         self._config = Config()
         self._static: dict[str, str] = {}
         """The configured address of each static member."""
@@ -99,12 +102,13 @@ class ProbeSource:
             for peer in self._state.members:
                 if (address := self._address_of(peer)) is not None:
                     targets[peer] = _Target(address, port, protocol)
+        self._lookups.watch(target.address[0] for target in targets.values())
         self._probers.assign(targets)
         timing = self._timing()
         lacks_tls = self._config.probe.tls is None and self._requires_tls()
         is_logged = lacks_tls and class_of(self._kind()).logs_empty_connections
         for prober in self._probers.workers():
-            prober.timing, prober.lacks_tls = timing, lacks_tls
+            prober.timing, prober.lacks_tls, prober.lookups = timing, lacks_tls, self._lookups
             if isinstance(prober, RaftProber):
                 prober.only_touches = is_logged and self._answers_own_sidecar(prober.peer, now)
                 member = self._state.members[prober.peer]

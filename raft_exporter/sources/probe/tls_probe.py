@@ -17,6 +17,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind
 from raft_exporter.runtime.errors import WireError
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.probe.connection import Connection, connect
 from raft_exporter.sources.probe.prober import Prober
 from raft_exporter.sources.probe.timing import Timing
@@ -65,9 +66,11 @@ class HelloConnection(Connection[TlsAlert]):
         self._received = b""
 
     @classmethod
-    async def open(cls, host: str, port: int, timing: Timing) -> Self:
+    async def open(cls, host: str, port: int, timing: Timing, lookups: NameLookups | None = None) -> Self:
         """Connect within ``timing.timeout`` seconds. OSError if that fails."""
-        sock = await connect(host, port, dead_after=timing.dead_after, patience=timing.timeout)
+        sock = await connect(
+            host, port, dead_after=timing.dead_after, patience=timing.timeout, lookups=lookups
+        )
         _, connection = await asyncio.get_running_loop().create_connection(lambda: cls(sock), sock=sock)
         return connection
 
@@ -98,7 +101,7 @@ class TlsProber(Prober[TlsAlert]):
     kind = ProbeKind.TLS
 
     async def _open(self, timing: Timing) -> HelloConnection:
-        return await HelloConnection.open(*self.address, timing)
+        return await HelloConnection.open(*self.address, timing, self.lookups)
 
     async def _evaluate(self, reply: TlsAlert) -> None:
         await self._disconnect()

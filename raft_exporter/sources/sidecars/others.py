@@ -22,6 +22,7 @@ from raft_exporter.config import ReportsConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.member_tasks import PerMember
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_places
 from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.fetcher import Callbacks, ReportFetcher
@@ -29,6 +30,7 @@ from raft_exporter.sources.sidecars.introductions import header_for
 from raft_exporter.sources.sidecars.proof import Secrets, exchange_token
 from raft_exporter.sources.sidecars.refusals import REJECTIONS
 from raft_exporter.sources.sidecars.report import Message, encode
+from raft_exporter.sources.sidecars.resolver import SidecarResolver
 from raft_exporter.sources.sidecars.trust import ReportTrust
 
 SOURCE: Final = "report"
@@ -60,7 +62,7 @@ class OtherSidecars:
 
     ``take`` receives the evidence, ``overrides`` the overrides of another sidecar. Overrides are exchanged
     only if there is a long enough operators' ``token``. That token or the shared secret authenticates the
-    overrides.
+    overrides. ``lookups`` has the last addresses of the names, for use while the name server fails.
     """
 
     def __init__(
@@ -69,6 +71,7 @@ class OtherSidecars:
         take: Callable[[ProbeResult | Report | OtherReport], None],
         overrides: TakeOverrides,
         token: Callable[[], Secret | None],
+        lookups: NameLookups | None = None,
     ) -> None:
         self.trust = ReportTrust()
         """The credentials in use."""
@@ -77,6 +80,7 @@ class OtherSidecars:
         self._take = take
         self._overrides = overrides
         self._token: Callable[[], Secret | None] = lambda: exchange_token(token())
+        self._lookups = lookups or NameLookups()
         self._session: aiohttp.ClientSession | None = None
         self._fetchers = PerMember(self._fetcher)
         self._updated_at = state.started_at
@@ -106,7 +110,7 @@ class OtherSidecars:
             self._fetchers.assign({})
             return
         if self._session is None:
-            self._session = open_session()
+            self._session = open_session(resolver=SidecarResolver(self._lookups))
         for peer in self.clocks.keys() - self._state.members.keys():
             del self.clocks[peer]
         places = self._places()

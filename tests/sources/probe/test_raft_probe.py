@@ -13,6 +13,7 @@ from raft_exporter.config.schema import TlsConfig
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import WireError
 from raft_exporter.sources.member_tasks import Clock
+from raft_exporter.sources.name_lookups import NameLookups
 from raft_exporter.sources.probe import connection as connections
 from raft_exporter.sources.probe import raft_probe
 from raft_exporter.sources.probe.connection import host_silence, outcome_of
@@ -225,7 +226,7 @@ def found_at(monkeypatch, *addresses):
     async def look_up(*_):
         return [(socket.AF_INET, socket.SOCK_STREAM, 6, "", address) for address in addresses]
 
-    monkeypatch.setattr(connections, "_look_up", look_up)
+    monkeypatch.setattr(NameLookups, "look_up", look_up)
 
 
 async def connect():

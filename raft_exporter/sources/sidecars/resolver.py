@@ -1,0 +1,37 @@
+"""Finds the addresses of the other sidecars for aiohttp, even while the name server fails."""
+
+from __future__ import annotations
+
+import socket
+from contextlib import suppress
+from typing import Final
+
+from aiohttp import ThreadedResolver
+from aiohttp.abc import ResolveResult
+
+from raft_exporter.sources.name_lookups import NameLookups
+
+_PATIENCE: Final = 0.5
+"""Seconds after which a lookup counts as unanswered. By default, a probe waits no longer."""
+
+
+class SidecarResolver(ThreadedResolver):
+    """aiohttp's own resolver, except that it returns the addresses that ``lookups`` has kept."""
+
+    def __init__(self, lookups: NameLookups) -> None:
+        super().__init__()
+        self._lookups = lookups
+
+    async def resolve(
+        self, host: str, port: int = 0, family: socket.AddressFamily = socket.AF_INET
+    ) -> list[ResolveResult]:
+        """Return the addresses of a name. OSError without any."""
+        # This lookup only updates ``lookups``. aiohttp's own one has no timeout, so a slow name server is
+        # enough for reports. aiohttp caches its result for 10 s.
+        with suppress(socket.gaierror):
+            await self._lookups.look_up(host, port, _PATIENCE)
+        kept = [
+            ResolveResult(hostname=host, host=address[0], port=port, family=its_family, proto=proto, flags=0)
+            for its_family, _, proto, _, address in self._lookups.kept(host, port)
+        ]
+        return kept or await super().resolve(host, port, family)
