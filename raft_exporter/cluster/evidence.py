@@ -183,6 +183,8 @@ class NodeStatus(Struct, frozen=True, tag=True):
       to become active, and that can fail.
     - ``commit_age``: the seconds since the last sign that the leader commits. Only a source that can't read
       ``commit_index`` sets it.
+    - ``late_by``: 0 unless the status comes from answers that missed their poll. It is then the number of
+      seconds from the oldest request, which ``age`` counts from, to the newest answer.
     """
 
     role: Role
@@ -204,6 +206,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     applying_for: float = 0.0
     standby: bool = False
     commit_age: float | None = None
+    late_by: float = 0.0
 
     @property
     def log_index(self) -> int | None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.node import LATE_VALID
 from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
 from raft_exporter.cluster.states import NEVER, State
 
@@ -85,7 +86,8 @@ def role_of(state: ClusterState, peer: str, now: float) -> Role:
 def _named(state: ClusterState, now: float) -> str | None:
     """Return the id of the leader if a source of this node has named it lately."""
     node = state.node
-    lately = now - node.leader_reported_at < max(state.thresholds.suspect_after, TELEMETRY_GAP)
+    valid = LATE_VALID if node.is_late else max(state.thresholds.suspect_after, TELEMETRY_GAP)
+    lately = now - node.leader_reported_at < valid
     return node.leader_id if state.node_up(now) and lately and node.leader_id else None
 
 

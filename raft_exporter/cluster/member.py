@@ -387,8 +387,9 @@ class Member:
 
     def add_status(self, status: NodeStatus, at: float, thresholds: Thresholds) -> None:
         """Record a status that this node has sent, as a contact with it, with its term and its log index."""
-        self.evidence.status_at, self.evidence.disconnected_at = at, NEVER
-        self._add_process_contact(at, thresholds, forgeable=status.forgeable)
+        answered_at = at + status.late_by  # even a late answer shows that the process runs
+        self.evidence.status_at, self.evidence.disconnected_at = answered_at, NEVER
+        self._add_process_contact(answered_at, thresholds, forgeable=status.forgeable)
         if status.term is not None:
             self.term, self.term_at = status.term, at
         if status.log_index is not None:

@@ -20,6 +20,11 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.states import NEVER
 
+LATE_VALID: Final = 10.0
+"""Seconds after its request for which a late answer of the node's API is used.
+
+That bridges the time until the next answer if each request takes up to 4 s.
+"""
 _MIN_PAUSE: Final = 3.0
 """Seconds for which a sign of life of the node must be missing before the sidecar draws a conclusion.
 
@@ -118,6 +123,11 @@ class Node:
     def introduced(self) -> bool:
         """Whether a source has reported the id since this sidecar started."""
         return self.introduced_at > NEVER
+
+    @property
+    def is_late(self) -> bool:
+        """Whether the status came from late answers of the API, and has not been lost since."""
+        return self.status is not None and self.status.late_by > 0 and self.status_at > NEVER
 
     def main_loop_stopped(self, heartbeat_timeout: float, now: float, *, others: int) -> bool:
         """Return whether the node's telemetry still arrives, but shows no more activity of the main loop.

@@ -51,7 +51,7 @@ from raft_exporter.cluster.member import HeartbeatSource, Member, Transition, ag
 from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.mutes import Mutes
 from raft_exporter.cluster.names import HOST_NAME, listed, spellings
-from raft_exporter.cluster.node import Node
+from raft_exporter.cluster.node import LATE_VALID, Node
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import (
@@ -268,6 +268,9 @@ class ClusterState:
             rows = [
                 replace(row, unanswered=True) if row and row.peer == self.node.id else row for row in rows
             ]
+        # The other sidecars would take a role or a leader for fresh, so those of a late status are left out.
+        role = Role.UNKNOWN if self.node.is_late else self.role(now)
+        has_leader = self._has_leader(now) and not self.node.is_late
         return Report(
             reporter=self.node.id,
             members=tuple(row for row in rows if row is not None),
@@ -276,22 +279,22 @@ class ClusterState:
             heartbeat_timeout=self.thresholds.unit,
             configuration=self._named_configuration(),
             checks=checks,
-            leads=self.role(now) is Role.LEADER and not self.node.is_standby,
-            follows=self.role(now) in {Role.FOLLOWER, Role.CANDIDATE},
+            leads=role is Role.LEADER and not self.node.is_standby,
+            follows=role in {Role.FOLLOWER, Role.CANDIDATE},
             log=self._own_log(now),
-            has_leader=self._has_leader(now),
+            has_leader=has_leader,
             sealed=self.is_sealed(self.node.id, now),
             api_down=self.is_api_down,
             starting=self.is_starting(self.node.id, now),
             address=self.node.address,
             cluster_id=self.recent_opinion(now).cluster_id,
-            leader=self.node.leader_id if self._has_leader(now) else "",
+            leader=self.node.leader_id if has_leader else "",
             host_names=tuple(self.members.host_names.items()),
             server_version=self.recent_opinion(now).version,
             opaque_ports=self.opaque_ports(now),
             roster=self.roster.report(),
             leaderless_for=age(self.node.had_leader_at, now),
-            member_logs=self._relayed_logs(now) if self.role(now) is Role.LEADER else (),
+            member_logs=self._relayed_logs(now) if role is Role.LEADER else (),
         )
 
     def opaque_ports(self, now: float) -> tuple[tuple[str, float], ...]:
@@ -468,11 +471,11 @@ class ClusterState:
         return self.members.get(self.node.id) if self.node.id is not None else None
 
     def node_up(self, now: float) -> bool:
-        """Return whether the node has sent its status within the last 3 T.
+        """Return whether the node has sent its status within the last 3 T, or ``LATE_VALID`` if it is late.
 
         T is the HeartbeatTimeout, limited to between 0.3 and 1 s. A healthy node sends a status every T.
         """
-        return now - self.node.status_at < 3 * self.thresholds.unit
+        return now - self.node.status_at < (LATE_VALID if self.node.is_late else 3 * self.thresholds.unit)
 
     def recent_status(self, now: float) -> NodeStatus | None:
         """Return the status of the node, or None if it has not sent one lately."""
@@ -752,6 +755,18 @@ class ClusterState:
             member.add_heartbeat(at, self.thresholds, forgeable=heartbeats.forgeable)
 
     def _take_status(self, status: NodeStatus, now: float) -> None:
+        """Use a status. A late one counts only without a timely status, and if no report names a leader."""
+        if not status.late_by or not self._has_timely_source(now):
+            self._add_status(status, now)
+        elif self.node.is_late:
+            self._lose_status(StatusLost(), now)
+
+    def _has_timely_source(self, now: float) -> bool:
+        if self.node_up(now) and not self.node.is_late:
+            return True
+        return any(received.leader for received in self.reports.credible(self.thresholds, now).values())
+
+    def _add_status(self, status: NodeStatus, now: float) -> None:
         at = now - status.age
         # A Raft leader that is still a standby serves no client, and no other server can be active either. So
         # the node counts as having no leader.

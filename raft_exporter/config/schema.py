@@ -231,7 +231,10 @@ class ApiConfig(Struct, frozen=True):
     ] = None
     timeout: Annotated[
         Interval | None,
-        Meta(description="Timeout of a request. Default and maximum: 0.8 of the interval."),
+        Meta(
+            description="Timeout of a request. Default and maximum: 0.8 of the interval. If no sidecar gets "
+            "an answer in time, a later answer still shows the leader, for up to 10 s after its request."
+        ),
     ] = None
     tls: Annotated[TlsConfig, Meta(description="TLS settings for an https URL.")] = TlsConfig()
     fields: Annotated[

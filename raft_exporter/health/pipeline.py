@@ -446,7 +446,8 @@ class HealthChecks:
         at_risk = findings.firing.get((QUORUM_AT_RISK.name, ""))
         fresh = {voter_input.own_id or "", *voter_input.reports_within(state.thresholds.suspect_after)}
         return Assessment(
-            leader=voter_input.leader.id or "",
+            # The vote takes this leader as proof that writes work, and a late status is too old for that.
+            leader="" if state.node.is_late else voter_input.leader.id or "",
             leaderless=voter_input.is_leaderless,
             voters=tuple(
                 ReportedVoter(peer, voter.standing, voter.absence or "", voter.takes_part)

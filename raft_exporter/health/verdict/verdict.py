@@ -274,6 +274,6 @@ def _has_leader(
         return False
     # The vote has found no leader, so look at what this node knows. Its telemetry can show that a leader
     # exists without saying which member it is, and the result is then True. If this node names a member as
-    # its leader, the vote has not accepted that member, so the result is unknown.
+    # its leader, the vote has not accepted that member, so the result is unknown. A late status is no proof.
     own = leadership(state, now)
-    return (own.exists and own.id not in state.members) or None
+    return (own.exists and own.id not in state.members and not state.node.is_late) or None

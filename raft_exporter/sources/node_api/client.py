@@ -25,7 +25,7 @@ from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, place, secret_lines
 from raft_exporter.runtime.watched_files import FileState, state_of
 from raft_exporter.sources.http import HttpAnswer, read_body
-from raft_exporter.sources.node_api.throttle import PATIENCE, Throttle
+from raft_exporter.sources.node_api.throttle import PATIENCE, Exchange, Throttle
 from raft_exporter.sources.tls import sign_of, tls_context
 
 if TYPE_CHECKING:
@@ -105,6 +105,12 @@ class Api:
 
     Without a throttle, a request is cancelled at its timeout.
     """
+    late_answers: list[Exchange] | None = None
+    """If this is a list, :meth:`get` does not wait, but returns the answer to an earlier poll's request.
+
+    It adds each answer that it returns to the list. Without a recent one, it raises TimeoutError, like the
+    timeout of a poll.
+    """
     _joins = False
 
     def __init__(
@@ -158,7 +164,7 @@ class Api:
         another.
         """
         other = copy.copy(self)
-        other.timeout, other._joins = timeout, True
+        other.timeout, other._joins, other.late_answers = timeout, True, None
         return other
 
     async def get(self, path: str) -> HttpAnswer:
@@ -166,9 +172,15 @@ class Api:
         if self.throttle is None:
             return await self._send("GET", path, self.timeout)
         request = partial(self._send, "GET", path, max(self.timeout, PATIENCE))
+        key = path, *self._headers
+        if self.late_answers is not None:
+            if (exchange := self.throttle.latest(key, request)) is None:
+                raise TimeoutError
+            self.late_answers.append(exchange)
+            return exchange.request.result()
         try:
             async with asyncio.timeout(self.timeout):
-                return await self.throttle.send((path, *self._headers), request, joins=self._joins)
+                return await self.throttle.send(key, request, joins=self._joins)
         except TimeoutError as error:
             raise NodeError(
                 "timeout", f"{without_query(path) or 'the request'}: no answer within {self.timeout:g} s"

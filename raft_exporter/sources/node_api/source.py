@@ -1,4 +1,9 @@
-"""Polls the node's own HTTP API through the adapter of its system, and passes the evidence on."""
+"""Polls the node's own HTTP API through the adapter of its system, and passes the evidence on.
+
+A poll waits for less than a second. If the API is down because it is slower than that, each poll evaluates
+the answers to the requests of earlier polls instead. Such a late poll still counts as failed, and its status
+is marked as late.
+"""
 
 from __future__ import annotations
 
@@ -6,13 +11,22 @@ import asyncio
 import logging
 import re
 import ssl
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from typing import Final
 
 import aiohttp
 from msgspec import Struct
+from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Evidence, NodeStatus, RequestServed, Role, Sign, StatusLost
+from raft_exporter.cluster.evidence import (
+    Evidence,
+    MemberLog,
+    NodeStatus,
+    RequestServed,
+    Role,
+    Sign,
+    StatusLost,
+)
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
@@ -21,12 +35,13 @@ from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_local_url
-from raft_exporter.sources.node_api.adapter import Adapter, Condition, Product
+from raft_exporter.sources.node_api.adapter import OPTIONAL_SHARE, Adapter, Condition, Product
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
 from raft_exporter.sources.node_api.new_connection import NewConnections
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.registry import SYSTEMS, class_of, detect_system, headers_of
+from raft_exporter.sources.node_api.throttle import Exchange
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING, TokenKeeper
 from raft_exporter.sources.node_api.write_probe import ProbeTarget, WriteProbe
 from raft_exporter.sources.tls import tls_context
@@ -103,7 +118,9 @@ class NodeSource(Poller):
         It is created when a poll of the leader times out, and is None again after the next successful poll.
         """
         self._leads = False
-        """Whether the node led in the last successful poll, and its API can show that it serves requests."""
+        """Whether the node led in the last answered poll, and its API can show that it serves requests."""
+        self._late_polls = 0
+        """How many polls in a row have passed on a late status."""
         self._sealed = False
         self.new_connections = NewConnections(self._url, config.api.tls.server_name)
         self.token: Secret | None = None
@@ -184,27 +201,40 @@ class NodeSource(Poller):
 
     async def _request(self) -> None:
         patience, self._sealed = self._timing().timeout, False
+        late_polls, self._late_polls = self._late_polls, 0
+        is_slow = not self._inputs.up[SOURCE] and self.throttle.last_duration() > OPTIONAL_SHARE * patience
+        late_answers: list[Exchange] | None = [] if is_slow else None
         try:
             async with asyncio.timeout(patience):
-                adapter = await self._adapter(patience)
+                adapter = await self._adapter(patience, late_answers)
                 adapter.situation = self._situation()
-                evidence = await adapter.ask(await self._connect(patience, self.token))
+                api = await self._connect(patience, self.token)
+                api.late_answers = late_answers
+                evidence = await adapter.ask(api)
         except SealedError:
             self._sealed = True
             self._answered.set()
             self._lost()
             raise
         except (TimeoutError, NodeError) as error:
+            if late_polls:
+                self._lost()  # the API is down already, so nothing else would end the late status
             if isinstance(error, NodeError) and error.reason != "timeout":
                 raise
             await self._ask_slow_leader(patience)
-            raise NodeError("timeout", f"no complete answer within {patience:g} s") from None
+            raise _timeout(patience) from None
         self._answered.set()
         self._inputs.api_refuses = False
         if adapter.refused_token:
             self.keeper.refused()
-        leads = any(isinstance(each, NodeStatus) and each.role is Role.LEADER for each in evidence)
-        self._leads = leads and adapter.delivers[needs.REQUESTS] is not Condition.NEVER
+        role = next((each.role for each in evidence if isinstance(each, NodeStatus)), Role.UNKNOWN)
+        if role is not Role.UNKNOWN or not late_answers:
+            self._leads = role is Role.LEADER and adapter.delivers[needs.REQUESTS] is not Condition.NEVER
+        if late_answers:
+            self._late_polls = late_polls + 1
+            self.throttle.count_late(self._late_polls)
+            await self._take_late(evidence, late_answers, patience)
+            raise _timeout(patience)
         if self._slow or (self._leads and not adapter.needs_special_request):
             self._slow = None
             self._take(RequestServed(served=True))
@@ -215,11 +245,30 @@ class NodeSource(Poller):
                 self._logged_hints[endpoint] = hint
                 event(_log, logging.INFO, "node endpoint not available", endpoint=endpoint, hint=hint)
 
-    async def _adapter(self, patience: float) -> Adapter:
+    async def _take_late(
+        self, evidence: Sequence[Evidence], answers: list[Exchange], patience: float
+    ) -> None:
+        """Pass on the evidence of a late poll, with the age of the oldest request that it rests on."""
+        sent_at, ended_at = min(each.sent_at for each in answers), max(each.ended_at for each in answers)
+        age = asyncio.get_running_loop().time() - sent_at
+        for each in evidence:
+            if isinstance(each, NodeStatus):
+                self._take(replace(each, age=age, late_by=ended_at - sent_at))
+            elif isinstance(each, MemberLog):
+                self._take(replace(each, age=each.age + age))
+            elif not isinstance(each, RequestServed):
+                self._take(each)
+        await self._ask_slow_leader(patience, [each for each in evidence if isinstance(each, RequestServed)])
+
+    async def _adapter(self, patience: float, late_answers: list[Exchange] | None) -> Adapter:
         given = self.keeper.login or self._token_file.read()
         if self.adapter is None or given is not self._given:
             # A new token gets a new adapter, which retries the endpoints that refused the previous token.
-            kind = self.kind or await detect_system(await self._api(patience, {}))
+            if (kind := self.kind) is None:
+                api = await self._api(patience, {})
+                api.late_answers = late_answers
+                kind = await detect_system(api)
+            self.throttle.forget_answers()
             product, self.adapter = self.product, class_of(kind)(self._node)
             self.adapter.product = product
             self.advice = self.adapter.advice()
@@ -230,14 +279,20 @@ class NodeSource(Poller):
     async def _connect(self, patience: float, token: Secret | None) -> Api:
         return await self._api(patience, headers_of(self.kind, token, basic=bool(self._node.api.basic_auth)))
 
-    async def _ask_slow_leader(self, patience: float) -> None:
-        """After a poll has timed out, find out whether the leader is only slow, or does not answer at all."""
+    async def _ask_slow_leader(self, patience: float, others: Sequence[RequestServed] = ()) -> None:
+        """After a poll has timed out, find out whether the leader is only slow, or does not answer at all.
+
+        ``others`` are the results of the adapter's own requests. The request that has waited longest counts.
+        """
+        results = list(others)
         if self._leads and self.adapter:
             now = asyncio.get_running_loop().time()
             self._slow = self._slow or PatientRequest(self.adapter.detection_path)
             if served := self._slow.result(now):
-                self._take(served)
+                results.append(served)
             self._slow.send(await self._connect(patience, self.token), now)
+        if results:
+            self._take(max(results, key=lambda result: (not result.served, result.waiting)))
 
     def _failed(self, error: NodeError) -> None:
         was_closed = self.failure == "refused"
@@ -250,3 +305,7 @@ class NodeSource(Poller):
 
     def _lost(self) -> None:
         self._take(StatusLost(sealed=self._sealed, refused=self.failure == "refused"))
+
+
+def _timeout(patience: float) -> NodeError:
+    return NodeError("timeout", f"no complete answer within {patience:g} s")

@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine, Hashable
 from dataclasses import dataclass
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 from raft_exporter.cluster.input_counters import InputCounters
+from raft_exporter.cluster.node import LATE_VALID
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.http import HttpAnswer
@@ -38,9 +39,18 @@ IS_LIMITED: Final = "the server is rate-limiting requests or connections (status
 _Request = Callable[[], Coroutine[Any, Any, HttpAnswer]]
 
 
+class Exchange(NamedTuple):
+    """A request that has ended. ``request`` has its answer or its error."""
+
+    request: asyncio.Task[HttpAnswer]
+    sent_at: float
+    ended_at: float
+
+
 @dataclass
 class _Endpoint:
     open: asyncio.Task[HttpAnswer] | None = None
+    last: Exchange | None = None
     late: int = 0
     """The number of successive answers that came after their caller had given up."""
     refusal: HttpAnswer | None = None
@@ -64,6 +74,7 @@ class Throttle:
         self._is_limited = is_limited
         self._endpoints: dict[Hashable, _Endpoint] = {}
         self._reason, self._paused_at = "", NEVER
+        self._valid_from = NEVER
 
     @property
     def reason(self) -> str:
@@ -91,14 +102,33 @@ class Throttle:
                 return endpoint.refusal
             else:
                 await asyncio.sleep(endpoint.due - _now())
-        self._inputs.requests += 1
-        began, gave_up = _now(), False
-        sent = endpoint.open = start_once(PATIENT, request())
-        sent.add_done_callback(lambda _: self._done(endpoint, sent, _now() - began if gave_up else None))
+        gave_up = False
+        sent = self._start(endpoint, request, lambda: gave_up, is_kept=not joins)
         try:
             return await asyncio.shield(sent)
         finally:
             gave_up = not sent.done()
+
+    def latest(self, key: Hashable, request: _Request) -> Exchange | None:
+        """Return the last request to the endpoint ``key`` that has ended, or None if it is too old.
+
+        Also send ``request`` in the background, unless one is open or the endpoint is paused. These requests
+        cause no pause for being slow, because their answers would then be too old.
+        """
+        endpoint = self._endpoints.setdefault(key, _Endpoint())
+        if endpoint.open is None and _now() >= endpoint.due:
+            self._start(endpoint, request, lambda: False, is_kept=True)
+        return endpoint.last if endpoint.last and self._is_usable(endpoint.last) else None
+
+    def last_duration(self) -> float:
+        """Return the seconds that the newest of the answers for :meth:`latest` took. 0 if there is none."""
+        usable = (each.last for each in self._endpoints.values() if each.last and self._is_usable(each.last))
+        newest = max(usable, key=lambda exchange: exchange.ended_at, default=None)
+        return 0.0 if newest is None else newest.ended_at - newest.sent_at
+
+    def forget_answers(self) -> None:
+        """Keep :meth:`latest` from returning any request that was sent so far, as with a former token."""
+        self._valid_from = _now()
 
     def count_late(self, successive: int) -> None:
         """Mark the server as slow if too many ``successive`` answers came after the end of their poll."""
@@ -110,6 +140,22 @@ class Throttle:
         for endpoint in self._endpoints.values():
             if endpoint.open is not None:
                 endpoint.open.cancel()
+
+    def _is_usable(self, exchange: Exchange) -> bool:
+        return exchange.sent_at >= self._valid_from and _now() - exchange.sent_at < LATE_VALID
+
+    def _start(
+        self, endpoint: _Endpoint, request: _Request, gave_up: Callable[[], bool], *, is_kept: bool
+    ) -> asyncio.Task[HttpAnswer]:
+        def ended(sent: asyncio.Task[HttpAnswer]) -> None:
+            if is_kept and not sent.cancelled():
+                endpoint.last = Exchange(sent, began, _now())
+            self._done(endpoint, sent, _now() - began if gave_up() else None)
+
+        self._inputs.requests += 1
+        began, endpoint.open = _now(), start_once(PATIENT, request())
+        endpoint.open.add_done_callback(ended)
+        return endpoint.open
 
     def _done(self, endpoint: _Endpoint, sent: asyncio.Task[HttpAnswer], late_after: float | None) -> None:
         now, endpoint.open = _now(), None

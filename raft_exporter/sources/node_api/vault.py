@@ -45,6 +45,7 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     Suffrage,
 )
+from raft_exporter.cluster.node import LATE_VALID
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.health.checks import needs
@@ -139,7 +140,7 @@ _LEADER_VALID: Final = 3.0
 """Seconds for which the last known leader is still used after a request for the members has timed out.
 
 The same limit applies to an answer that arrives after its poll. If its request is older than this, the
-members in the answer are used, but the leader is not.
+members in the answer are used, but the leader is not. If all answers are late, ``LATE_VALID`` applies.
 """
 _MEMBERS_VALID: Final = 30.0
 """Seconds after a request for which the members in its late answer are still used."""
@@ -611,17 +612,21 @@ class VaultAdapter(Adapter):
         is_told = self._is_settled and self.situation.is_well and self.situation.reporting_leader is not None
         of_standby = _TOLD_PAUSE if is_told else _PAUSE
         of_active = _PROBED_PAUSE if self.situation.probe_works else _SERVED_PAUSE
+        is_late = api.late_answers is not None
+        valid = LATE_VALID if is_late else _LEADER_VALID
         if self._pace.is_due(CONFIGURATION, of_standby if health.standby else of_active):
-            servers = await self._optional(CONFIGURATION, self._ask_servers, api)
+            # A slow standby's redirect would come too late to follow it, so allow forwarding at once.
+            asked = api.without(NO_FORWARDING) if is_late and health.standby else api
+            servers = await self._optional(CONFIGURATION, self._ask_servers, asked)
             if servers is not None or CONFIGURATION in self._failed:
                 self._servers, self._leader_until, self._late = servers, inf, 0
                 return
-            self._leader_until = min(self._leader_until, now + _LEADER_VALID)
+            self._leader_until = min(self._leader_until, now + valid)
         for answer, age in filter(None, (self._members.late(now), self._forwarded.late(now))):
             with suppress(NodeError):
                 if age < _MEMBERS_VALID:
                     self._servers, self._late = servers_in(answer), self._late + 1
-                    self._leader_until = inf if age < _LEADER_VALID else NEVER
+                    self._leader_until = inf if age < valid else NEVER
         if api.throttle is not None:
             api.throttle.count_late(self._late)
 

@@ -3,6 +3,7 @@
 import asyncio
 import json
 from contextlib import asynccontextmanager, contextmanager, nullcontext
+from math import inf
 from unittest.mock import patch
 
 import aiohttp
@@ -85,14 +86,17 @@ async def served(node, *, socket=None, tls=None):
 
 
 @contextmanager
-def idle_clock():
-    """Advance the clock of the event loop only while it waits. A busy machine then causes no timeout."""
+def idle_clock(longest_wait=inf):
+    """Advance the clock of the event loop only while it waits. A busy machine then causes no timeout.
+
+    If nothing happens for ``longest_wait`` seconds, the clock jumps to the next timer.
+    """
     loop = asyncio.get_running_loop()
     now, select = loop.time(), loop._selector.select
 
     def wait(timeout):
         nonlocal now
-        events = select(timeout)
+        events = select(timeout and min(timeout, longest_wait))
         now += 0 if events else timeout or 0
         return events
 
