@@ -123,7 +123,8 @@ def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
         finding = Finding(since=recurring_since, raise_after=0.0, cause=RECURRING, detail=detail)
         yield _with_latency(inputs, finding)
     elif since is not None or (probes.fail and probes.is_leaderless):
-        yield _why_no_leader(inputs)._replace(since=since)
+        lateness = 0.0 if since is None else inputs.state.node.lateness(inputs.now)
+        yield _why_no_leader(inputs)._replace(since=since, extra_wait=lateness)
 
 
 def _leaders_keep_failing(inputs: CheckInput) -> bool:
@@ -208,7 +209,8 @@ def _leader_stalled(inputs: CheckInput) -> Iterator[Finding]:
         # and the page need not wait for an election.
         yield Finding(peer=member.server.id, since=heard_at, raise_after=5.5 * inputs.state.thresholds.unit)
     else:
-        yield Finding(peer=member.server.id, since=member.detected.since)
+        lateness = inputs.state.node.lateness(inputs.now)
+        yield Finding(peer=member.server.id, since=member.detected.since, extra_wait=lateness)
 
 
 def _last_leader_if_stalled(inputs: CheckInput) -> str:
