@@ -101,11 +101,11 @@ def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
 def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the reasons to doubt writes for a sidecar whose token is not rejected.
 
-    If the record of writes could tell before, it has lost a source, and the cause does not matter. For
+    If the record of writes had proof before, it has lost a source, and the cause does not matter. For
     example, the leader's sidecar dies, and then its disk hangs. That doubt adds nothing to another page.
     """
     yield from _sees_no_leader(inputs)
-    if inputs.writes.unproven.could_tell and _sees_no_commit(inputs, is_covered=inputs.has_page):
+    if inputs.writes.unproven.was_proven and _sees_no_commit(inputs, is_covered=inputs.has_page):
         yield _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN))
 
 

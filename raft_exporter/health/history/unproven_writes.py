@@ -26,8 +26,9 @@ class UnprovenWrites:
     def __init__(self) -> None:
         self.lacked_at = NEVER
         """When the record last said "unknown" without a recent commit, although it could tell before."""
-        self.could_tell = False
-        """Whether the record has ever known that writes work. With probes alone, it never does."""
+        self.was_proven = False
+        """Whether a write probe has ever worked, or writes did while this sidecar could notice a hang."""
+        self._could_tell = False
         self._shown_at = self._overdue_at = self._now = NEVER
 
     @property
@@ -53,7 +54,8 @@ class UnprovenWrites:
         """
         now = self._now = writes.at
         sees_work = writes.probes.work or (bool(writes.work) and not writes.inference.is_blind)
-        self.could_tell |= bool(writes.work)
+        self._could_tell |= bool(writes.work)
+        self.was_proven |= writes.probes.work or writes.inference.has_proof_of_work
         if sees_work:
             self._overdue_at = NEVER
         # Failing probes page by themselves only if the leader is known, and that can need the token.
@@ -64,5 +66,5 @@ class UnprovenWrites:
         self._shown_at = max(self._shown_at, writes.inference.committed_at, woke_at)
         if now - self._shown_at >= OVERDUE_AFTER:
             self._overdue_at = now
-        if self.could_tell and not writes.inference.has_recent_commit(now):
+        if self._could_tell and not writes.inference.has_recent_commit(now):
             self.lacked_at = now
