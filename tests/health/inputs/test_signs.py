@@ -15,6 +15,7 @@ def test_only_the_signs_that_need_more_evidence_have_no_row():
         Sign.SNAPSHOTS_DELETED,
         Sign.NO_ROOM_FOR_SNAPSHOT,
         Sign.TOKEN_REFUSED,
+        Sign.NAME_SERVER_FAILS,
     }
 
 
