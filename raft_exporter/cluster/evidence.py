@@ -181,6 +181,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     - ``applying_for`` is the number of seconds for which the state machine has been in one call.
     - ``standby``: the server can serve no writes by itself, even if its Raft leads. Some servers first have
       to become active, and that can fail.
+    - ``forwarded_age``: the seconds since a test last showed that this follower's requests reach the leader.
     - ``commit_age``: the seconds since the last sign that the leader commits. Only a source that can't read
       ``commit_index`` sets it.
     - ``late_by``: 0 unless the status comes from answers that missed their poll. It is then the number of
@@ -206,6 +207,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     applying_for: float = 0.0
     standby: bool = False
     commit_age: float | None = None
+    forwarded_age: float | None = None
     late_by: float = 0.0
 
     @property
@@ -754,6 +756,8 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The recent restarts and dropouts of the voters, the oldest of each voter first."""
     database_size: Count | None = None
     """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
+    forwarded_age: Age | None = None
+    """The seconds since a test last showed that the node's requests reach the leader. None without one."""
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -479,6 +479,7 @@ class HealthChecks:
             step_times=self._trends.steps.times,
             gaps=self._dropouts.report(now),
             database_size=self._trends.snapshots.database_size,
+            forwarded_age=state.node.forwarded_age(now),
             expected_voters=state.roster.configured or 0,
             waiting=tuple(
                 (*key, seconds)

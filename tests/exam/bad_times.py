@@ -201,13 +201,14 @@ def firewall_spares_open_connections(exam):
     watch.until_resolved()
     _print_messages(exam, watch.began)
     watch.expect_pages("RaftLeaderUnresponsive")
-    for page in _heard(exam, watch.began)[:1]:
-        _expect_words(exam, page, "Writes work, but may stop")
     for text in (*map(str, _heard(exam, watch.began)), watch.report()):
-        if CALLS_BLOCKED.search(text):
+        if CALLS_BLOCKED.search(text) or "writes may be blocked for" in text:
             exam.complain(f"writes work, but a text says: {text}")
     watch.expect("writes work", lambda each: each.effect != "writes_blocked", watch.began + 30)
-    watch.expect_durations(true=0.0)
+    if exam.cluster.variant.write_probe:
+        for page in _heard(exam, watch.began)[:1]:
+            _expect_words(exam, page, "Writes work, but may stop")
+        watch.expect_durations(true=0.0)
 
 
 def witness_of_outage_dies(exam):

@@ -31,6 +31,8 @@ ALL_WELL: Final = "All voters work."
 The example template for Slack is green only if the text has this sentence.
 """
 TEST_ENDED: Final = "The test alert has ended."
+_UNSURE: Final = {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED, WriteEffect.FORWARDED_MAY_FAIL}
+"""The effects with which a page states no outage."""
 _UNNOTICED: Final = 5.0
 """Seconds that are added to the estimated length of an outage: the sidecars can miss its start and end."""
 
@@ -71,7 +73,7 @@ def _writes_are_back(problem: Problem, outages: Sequence[Outage]) -> str:
     The text has no length if all sidecars have missed the start or the end, because any figure could be far
     too short. If neither the page nor the record has stated an outage, the text does not say "again".
     """
-    if not outages and problem.effect in {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED}:
+    if not outages and problem.effect in _UNSURE:
         return WriteEffect.WORK
     if not outages or not (outages[-1].has_start and outages[-1].has_end):
         return WriteEffect.WORK_AGAIN

@@ -115,7 +115,11 @@ class WriteRecord:
         if proof is None:
             return
         continues = earlier is not None and earlier.work is proof.work and 0 <= gap <= MAX_GAP
-        last = self.inferred.pop() if continues else WritePeriod(wall, wall, proof.work)
+        start = wall
+        if proof.work and self.inferred:
+            # A proof of working writes can reach into the past, but not into an earlier period.
+            start = min(wall, max(proof.start + offset, self.inferred[-1].end))
+        last = self.inferred.pop() if continues else WritePeriod(start, wall, proof.work)
         self.inferred.append(WritePeriod(last.start, max(last.end, proof.end + offset), proof.work))
 
     def _probed_period(
@@ -160,7 +164,7 @@ def _blocked_period(before: Writes, writes: Writes, since: float) -> Measurement
 
 
 def _proof(writes: Writes) -> Measurement | None:
-    """Return what the inference of an entry proves, as a period without a length. None if nothing.
+    """Return what the inference of an entry proves, as a period. None if nothing.
 
     If writes may be blocked and the probes have results, only the probes count, because they measure the
     start and the end of an outage more exactly.
@@ -170,4 +174,6 @@ def _proof(writes: Writes) -> Measurement | None:
         return None
     if inference.blocked_until is not None:
         return Measurement(inference.blocked_until, inference.blocked_until, work=False)
-    return Measurement(writes.at, writes.at, work=True) if inference.has_proof_of_work else None
+    # Connections that still work behind a firewall have been open since it began.
+    start = writes.at if inference.spared_since is None else inference.spared_since
+    return Measurement(start, writes.at, work=True) if inference.has_proof_of_work else None

@@ -66,6 +66,8 @@ class Inference(Struct, frozen=True, kw_only=True):
     """Whether writes work, and the sidecar would notice if the leader hung."""
     claimed_at: float = inf
     """When the newest problem began that would block writes, pending or not. Infinite without one."""
+    spared_since: float | None = None
+    """Since when new connections to the leader fail, if requests still reach it over the open ones."""
     is_blind: bool = False
     """Whether a rejected token keeps the sidecars from noticing a leader that hangs."""
     committed_at: float = NEVER
@@ -117,6 +119,11 @@ class Writes(Struct, frozen=True, kw_only=True):
             state = WriteState.SLOW
         else:
             state = WriteState.GOOD
+        if inference.spared_since is not None and state in {WriteState.GOOD, WriteState.SLOW}:
+            # The restart advice reads the inference. Behind a firewall, a working voter can look dead.
+            return cls(
+                at=at, state=state, probes=probes, inference=replace(inference, work=None), may_stop=True
+            )
         return cls(at=at, state=state, probes=probes, inference=inference)
 
     @property

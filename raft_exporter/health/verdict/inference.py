@@ -10,10 +10,13 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.leadership import may_have_restarted
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.checks.connections import PORT_OF_LEADER
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, OF_PROBES, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, unheard_main_loops
 from raft_exporter.health.checks.node import NODE_ISOLATED
@@ -31,6 +34,10 @@ _UNNOTICED: Final = 8.0
 
 A sidecar tests with a request every 5 s whether the leader serves clients.
 """
+_FORWARDING_VALID: Final = 25.0
+"""Seconds after which the next result of the forwarding test is overdue. The rarest test runs every 20 s."""
+_DATED_BACK: Final = 5.0
+"""Seconds by which the start of a problem about the leader's port can lie before the firewall's."""
 
 
 def infer(
@@ -52,7 +59,9 @@ def infer(
     """
     now, limits = vote.now, state.thresholds
     is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
-    work = _work(vote, voters, quorum, problems, has_leader=is_led)
+    claimed_at = max((outage.since for outage in _outages(problems)), default=inf)
+    problems, spared_since = _with_forwarding_test(vote, problems)
+    work = _work(vote, voters, quorum, problems, has_leader=is_led, forwards=spared_since is not None)
     blocked_until = None
     # If new leaders have kept failing within seconds, that problem keeps firing until a leader has stayed for
     # a while. The present leader may already accept writes, so nothing is proven.
@@ -61,19 +70,46 @@ def infer(
             blocked_until = now - limits.suspect_after
         elif work is False:
             blocked_until = now - limits.heartbeat_timeout - limits.gone_after
-    outages = [each for each in problems if each.check.affects_writes and each.cause is not RECURRING]
     return Inference(
         work=work,
         is_alone=alone,
         suspects_outage=alone and any(problem.check.affects_writes for problem in suspected),
         outage_since=min(_outage_starts(problems, suspected, now, alone=alone), default=None),
-        doubted_since=min((_earliest_start(outage, problems) for outage in outages), default=inf),
+        doubted_since=min((_earliest_start(outage, problems) for outage in _outages(problems)), default=inf),
         blocked_until=blocked_until,
         has_proof_of_work=bool(work) and _would_notice_hang(state, vote, findings),
-        claimed_at=max((outage.since for outage in outages), default=inf),
+        claimed_at=claimed_at,
+        spared_since=spared_since,
         is_blind=_is_blind(state, vote),
         committed_at=_committed_at(state),
     )
+
+
+def _outages(problems: Iterable[Problem]) -> list[Problem]:
+    """Return the problems, firing or pending, that say that writes fail or may fail at present."""
+    return [each for each in problems if each.check.affects_writes and each.cause is not RECURRING]
+
+
+def _with_forwarding_test(vote: Vote, problems: Sequence[Problem]) -> tuple[list[Problem], float | None]:
+    """Weigh a closed port of the leader against the test of the forwarding, which uses the open connections.
+
+    Return the problems that say something about writes, and the value of ``Inference.spared_since``. For
+    example, new connections fail from 0 s:
+
+    - The test last worked at -3 s. Writes are unknown until its next result is overdue, at 22 s.
+    - It works again at 12 s. The firewall spares the open connections, and the problem shows no outage.
+    - It works for the last time at 100 s. From 125 s, the problem shows an outage that began at 100 s.
+    """
+    weighed, spared_since = [], None
+    for problem in problems:
+        forwarded_at = vote.forwarded_at(problem.peer) if problem.cause is PORT_OF_LEADER else NEVER
+        if vote.now - forwarded_at >= _FORWARDING_VALID:
+            weighed.append(replace(problem, since=max(problem.since, forwarded_at)))
+        elif forwarded_at > problem.since + _DATED_BACK:
+            spared_since = _earliest_start(problem, problems)
+        else:
+            weighed.append(replace(problem, phase=Phase.PENDING))
+    return weighed, spared_since
 
 
 def _committed_at(state: ClusterState) -> float:
@@ -183,22 +219,23 @@ def _work(
     problems: Sequence[Problem],
     *,
     has_leader: bool | None,
+    forwards: bool,
 ) -> bool | None:
     """Return whether writes work. Both True and False need proof. Without proof, the result is None."""
     firing = (problem for problem in problems if problem.phase is Phase.FIRING)
     if any(problem.blocks_writes and problem.cause not in OF_PROBES for problem in firing):
         return False
-    is_doubted = any(problem.check.affects_writes and problem.cause is not RECURRING for problem in problems)
-    if quorum is None or not has_leader or is_doubted:
+    if quorum is None or not has_leader or _outages(problems):
         return None
-    return leader_commits(vote, voters, quorum.quorum) or None
+    return leader_commits(vote, voters, quorum.quorum, forwards=forwards) or None
 
 
-def leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool:
+def leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int, *, forwards: bool = False) -> bool:
     """Return whether the leader can commit, and most servers can probably forward writes to it.
 
     ``needed`` is the number of voters in a quorum. Forwarding is assumed to work unless a sidecar reports
-    that it can't connect to the leader, or that requests do not reach the leader.
+    that it can't connect to the leader, or that requests do not reach the leader. ``forwards`` is whether a
+    test has shown that it works through most servers anyway.
     """
     taking_part = {peer for peer, voter in voters.items() if voter.takes_part}
     if vote.leader is None or vote.leader not in voters:
@@ -209,5 +246,5 @@ def leader_commits(vote: Vote, voters: Mapping[str, Voter], needed: int) -> bool
     # Estimate the worst case for how many voters can't forward writes to the leader. ``cut_off`` are the
     # voters known to be unable to. If there is one, assume the same of the working voters without a report
     # (``unheard``). If a voter in ``cut_off`` is itself working, add the voters that are ``down``.
-    may_not_forward = bool(cut_off) and len(cut_off | unheard | down) >= needed
+    may_not_forward = not forwards and bool(cut_off) and len(cut_off | unheard | down) >= needed
     return vote.leader in taking_part and len(taking_part) >= needed and not may_not_forward

@@ -18,6 +18,7 @@ from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.leader import NO_LEADER
@@ -128,6 +129,20 @@ class Vote:
             for reporter, received in self.credible.items()
             if reporter in self._voters and (reporter, Sign.REQUESTS_FAIL) in received.assessment.signs
         }
+
+    def forwarded_at(self, leader: str) -> float:
+        """Return the latest time at or after which requests through most voters have reached the leader.
+
+        The leader counts as one of these voters. The result is ``NEVER`` if too few sidecars report a test.
+        """
+        followers = self._voters - {leader} - self.cannot_forward()
+        times = (
+            received.at - age
+            for reporter, received in self.credible.items()
+            if reporter in followers and (age := received.assessment.forwarded_age) is not None
+        )
+        newest_first = sorted((self.now, *times), reverse=True)[majority(len(self._voters)) - 1 :]
+        return newest_first[0] if newest_first else NEVER
 
     def known_to(self, reporter: str) -> set[str]:
         """Return the voters of which the sidecar of ``reporter`` knows whether they work, and ``reporter``.

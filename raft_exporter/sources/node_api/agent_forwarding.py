@@ -7,6 +7,7 @@ forwarding.
 
 from __future__ import annotations
 
+from http import HTTPStatus
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER
@@ -28,6 +29,8 @@ class AgentForwarding:
     def __init__(self, path: str) -> None:
         self._path = path
         self._leader, self._request, self._due = "", PatientRequest(path), NEVER
+        self.worked_at = NEVER
+        """When the last read was sent that the leader has answered."""
 
     def fails(self, api: Api, leader: str, now: float) -> bool:
         """Send the read that tests the forwarding, if it is due. Return whether these reads keep failing.
@@ -36,6 +39,10 @@ class AgentForwarding:
         """
         if leader != self._leader:  # just after an election, reads fail in a healthy cluster too
             self._leader, self._request, self._due = leader, PatientRequest(self._path), now + _INTERVAL
+        if late := self._request.late(now):
+            answer, asked_ago = late
+            if answer.status == HTTPStatus.OK:
+                self.worked_at = now - asked_ago
         if leader and now >= self._due:
             self._due = now + _INTERVAL
             self._request.send(api, now)

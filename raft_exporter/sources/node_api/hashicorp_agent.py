@@ -233,6 +233,8 @@ class Agent(Adapter):
         opinion = await self._opinion(api, own, members, status.role)
         if self._cannot_forward(api, status, received_at):
             opinion = replace(opinion, cannot_forward=True, requests_fail=True)
+        if self._forwarding.worked_at > NEVER:
+            status = replace(status, forwarded_age=received_at - self._forwarding.worked_at)
         self._role = status.role
         if _has_started_or_stepped_down(last_role, status):
             self._metrics_from = received_at + self.metrics_pause

@@ -80,6 +80,7 @@ from raft_exporter.sources.node_api.patient_request import PatientRequest
 from raft_exporter.sources.node_api.vault_answers import (
     AUTOPILOT,
     CONFIGURATION,
+    HA_CONNECTION_VALID,
     HA_STATUS,
     LEADER,
     METRICS,
@@ -265,6 +266,7 @@ class VaultAdapter(Adapter):
         self._members = PatientRequest(CONFIGURATION)
         self._forwarded = PatientRequest(CONFIGURATION)
         self._forwarded_read = ForwardedRead()
+        self._forwarded_at = NEVER
         self._failed_forwarding: FailedForwarding | None = None
         self._names_active = False
         """Whether ``sys/leader`` has ever named another node. With ``redact_addresses``, it never does."""
@@ -324,6 +326,7 @@ class VaultAdapter(Adapter):
         status = replace(
             self._status(health, leader, leadership),
             protocol_version=protocol_version,
+            forwarded_age=self._forwarded_age(health, began),
             age=loop.time() - began,
         )
         if status.leader_id == "":
@@ -466,6 +469,12 @@ class VaultAdapter(Adapter):
             elif self._forwarded_read.is_refused:
                 hint = _NO_FORWARDED_READ
         self._set_hint(FORWARDING, hint)
+
+    def _forwarded_age(self, health: Health, began: float) -> float | None:
+        """Return how long before the poll ``began`` the forwarding last worked. None if it never has."""
+        confirmed_at = began - HA_CONNECTION_VALID if health.ha_connection_healthy else NEVER
+        self._forwarded_at = max(self._forwarded_at, confirmed_at, self._forwarded_read.worked_at)
+        return None if self._forwarded_at == NEVER else max(began - self._forwarded_at, 0.0)
 
     def _with_forwarding(
         self, raft: _Leadership, api: Api, health: Health, leader: Leader | None, now: float

@@ -60,6 +60,8 @@ NOT_JOINED: Final = (
     "the node is not initialized, and has not joined its cluster: join it with 'operator raft join', and do "
     "not initialize it if the cluster exists"
 )
+HA_CONNECTION_VALID: Final = 10.0
+"""Seconds for which a standby reports ``ha_connection_healthy`` after the active node's last answer."""
 NO_ACTIVE: Final = "no_active_node"
 
 _Index = Annotated[int, Meta(ge=0, le=2**63 - 1)]

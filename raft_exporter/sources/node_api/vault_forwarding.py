@@ -90,6 +90,8 @@ class ForwardedRead:
 
         A standby can refuse the read by itself, so a refusal does not prove that forwarding works.
         """
+        self.worked_at = NEVER
+        """When the last read was sent that the active node has answered."""
         self._sent: asyncio.Task[None] | None = None
         self._hangs = False
 
@@ -105,7 +107,7 @@ class ForwardedRead:
             self._sent = start_once(PATIENT, self._read(api.patient(_READ_PATIENCE)))
 
     async def _read(self, api: Api) -> None:
-        self._hangs = False
+        self._hangs, sent_at = False, asyncio.get_running_loop().time()
         try:
             answer = await api.get(AUTOPILOT)
         except RedirectError as error:
@@ -116,6 +118,8 @@ class ForwardedRead:
             if answer.status != HTTPStatus.TOO_MANY_REQUESTS:
                 self.failure, self.redirect_url = NO_ACTIVE if finds_no_active(answer) else "", ""
                 self.is_refused = answer.status == HTTPStatus.FORBIDDEN
+            if answer.status == HTTPStatus.OK:
+                self.worked_at = sent_at
 
 
 class FailedForwarding:

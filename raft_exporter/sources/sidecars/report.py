@@ -163,7 +163,10 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
     StepTimes: ("_StepTimes", _in_seconds("store", "append", "to_leader")),
     Assessment: (
         "_Assessment",
-        {"database_size": "database_size_bytes", **_in_seconds("uptime", "outage_age", "restart_time")},
+        {
+            "database_size": "database_size_bytes",
+            **_in_seconds("uptime", "outage_age", "restart_time", "forwarded_age"),
+        },
     ),
 }
 """For the assessment and its parts: the name in the OpenAPI document, and the keys that only reports use.

@@ -105,6 +105,7 @@ REPORT = Report(
         step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
         gaps=(ReportedGap("n2", 12.5, is_restart=True),),
         database_size=4096,
+        forwarded_age=2.5,
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -231,6 +232,7 @@ BODY = {
         },
         "gaps": [{"id": "n2", "age_seconds": 12.5, "is_restart": True}],
         "database_size_bytes": 4096,
+        "forwarded_age_seconds": 2.5,
     },
     "roster": {
         "size": 3,
