@@ -68,6 +68,8 @@ class Node:
     """When the node's commit index last grew."""
     previous_commit_at: float = NEVER
     """When the commit index grew for the second-to-last time. ``committed_at`` is the last time."""
+    applied_at: float = NEVER
+    """When the node's applied index last grew. Without that index, this is the time of the last status."""
     telemetry_at: float = NEVER
     main_loop_at: float = NEVER
     """The last sign of the main loop in the telemetry."""
@@ -173,6 +175,9 @@ class Node:
 
     def add_status(self, status: NodeStatus, at: float) -> None:
         """Record the status that the node reported at the time ``at``, in place of its previous one."""
+        applied = self.status.applied_index if self.status else None
+        if status.applied_index is None or (applied is not None and status.applied_index > applied):
+            self.applied_at = at
         self.status, self.status_at, self.sealed_at, self.closed_since = status, at, NEVER, None
         if status.role is Role.FOLLOWER:
             self.unserved_since = None

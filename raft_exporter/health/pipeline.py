@@ -415,7 +415,7 @@ class HealthChecks:
         isolation = self.findings.firing.get((NODE_ISOLATED.name, state.node.id or ""))
         if isolation is None or QUORUM_LOST.name in self.sidecar.disabled:
             return None
-        return loss_by_isolation(state, self.sidecar, isolation.since, now)
+        return loss_by_isolation(state, self.sidecar, self.writes.latest, isolation.since, now)
 
     def _report(self, state: ClusterState, voters: Mapping[str, Voter], now: float) -> Report:
         # Leave out the checks that have failed with an internal error. Their last result would keep the

@@ -533,7 +533,7 @@ def _health_view(
     )
     only_api = reaches_only_api(state, now, is_remote=health.sidecar.is_remote)
     suspects = verdict.alone and not only_api
-    suspected = suspected_outage(state, health.sidecar, notices) if suspects else None
+    suspected = suspected_outage(state, health.sidecar, notices, verdict.writes) if suspects else None
     return HealthView(
         status=status.word,
         effect=status.effect,

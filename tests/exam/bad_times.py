@@ -16,6 +16,7 @@ from lab.faults import (
 from lab.judges import judge
 from lab.judges.bad_time import CALLS_BLOCKED, CALM, NEEDS_A_PAGE, NEEDS_A_TICKET
 from lab.judges.belief import first_messages
+from lab.network import SIDECAR_PORT
 from lab.waiting import require, within
 from lab.writer import WRITE_TIMEOUT
 from tests.exam import faults
@@ -209,6 +210,29 @@ def firewall_spares_open_connections(exam):
         for page in _heard(exam, watch.began)[:1]:
             _expect_words(exam, page, "Writes work, but may stop")
         watch.expect_durations(true=0.0)
+
+
+def firewalls_spare_open_connections(exam):
+    """No sidecar reaches another host, but Raft keeps committing. No text may call the quorum lost."""
+    cluster, watch = exam.cluster, Watch(exam)
+
+    def rules(server):
+        others = ",".join(each.host for each in cluster.servers if each is not server)
+        return (
+            f"INPUT -s {others} -p tcp --syn --dport {server.raft_port} -j DROP",
+            f"INPUT -s {others} -p tcp --dport {SIDECAR_PORT} -j DROP",
+        )
+
+    exam.say("firewalls on all servers drop new connections to the Raft port, and the sidecars' reports")
+    firewalls = (firewall(cluster, server, rule) for server in cluster.servers for rule in rules(server))
+    with exam.away(*cluster.servers), together(*firewalls):
+        expect_page(exam, watch.began, _DELIVERY + exam.history.longer_scrape)
+        shown = [exam.command(server, "status").stdout for server in cluster.servers]
+    watch.until_resolved()
+    _print_messages(exam, watch.began)
+    for text in (*map(str, _heard(exam, watch.began)), *shown):
+        if CALLS_BLOCKED.search(text) or re.search(r"quorum (is |may be )?lost", text):
+            exam.complain(f"writes work, but a text says: {text}")
 
 
 def witness_of_outage_dies(exam):

@@ -284,6 +284,7 @@ STEPS = {
     "revoked-token": Kind(bad_times.revoked_token, is_alone=True, needs="token tokens_expire"),
     "permissions-lost": Kind(bad_times.permissions_lost, stops=0, needs="write_probe has_seal"),
     "firewall-spares-open": Kind(bad_times.firewall_spares_open_connections, needs="has_seal"),
+    "firewalls-spare-open": Kind(bad_times.firewalls_spare_open_connections, needs="has_seal"),
     "witness-of-outage-dies": Kind(
         bad_times.witness_of_outage_dies, needs="three_voters samples_main_loop token"
     ),

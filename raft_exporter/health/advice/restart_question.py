@@ -54,7 +54,7 @@ class RestartQuestion:
     def worded(self, problem: Problem, sidecar: SidecarStatus | None = None) -> Problem:
         """Return a problem with its texts. ``sidecar`` replaces this sidecar's status and wording."""
         others = [each.present for each in (*self.verdict.problems, *self.verdict.pending)]
-        return worded(problem, self.state, sidecar or self.health.sidecar, others)
+        return worded(problem, self.state, sidecar or self.health.sidecar, others, writes=self.verdict.writes)
 
 
 def first_with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:

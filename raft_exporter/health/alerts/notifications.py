@@ -28,7 +28,7 @@ from raft_exporter.health.checks.connections import BLOCKED
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, enough_of
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, STILL_COMMITS, enough_of
 from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.inputs.introduction import PresumedMember
@@ -205,6 +205,7 @@ def worded(
     def about(subject: Problem) -> TemplateContext:
         return TemplateContext.of(state.members, state.name_of, sidecar, subject.members)
 
+    problem = _unless_refuted(problem, state, writes)
     check, present = problem.check, problem.present
     words = about(present)
     detail = joined(_present_size(present, state), present.detail, _also_missing(present, state))
@@ -254,12 +255,21 @@ def worded(
     )
 
 
+def _unless_refuted(problem: Problem, state: ClusterState, writes: Writes) -> Problem:
+    """Return a problem. If commits refute a ``quorum_lost``, replace its cause and advice for dead voters."""
+    if problem.check is not QUORUM_LOST or not writes.refutes_lost_quorum:
+        return problem
+    names = state.names_of(problem.present.members)
+    detail = names and f"The sidecar gets no answer from {names}."
+    return replace(problem.present, cause=STILL_COMMITS, specific_summary="", specific_step="", detail=detail)
+
+
 def _usual_effect(problem: Problem, *, is_suspicion: bool) -> WriteEffect | None:
     """Return the effect on writes that a problem proves by itself, without the record of writes."""
     check, cause = problem.check, problem.cause
     is_unverified = problem.phase is Phase.UNVERIFIED and not problem.blocks_writes
     may_lead = check is QUORUM_AT_RISK and cause is not None and cause.name == MAY_LEAD.name
-    is_unconfirmed = is_suspicion and check.meaning.claims_no_majority
+    is_unconfirmed = is_suspicion and check.meaning.claims_no_majority and cause is not STILL_COMMITS
     if (is_unverified and check.affects_writes) or may_lead or is_unconfirmed:
         return WriteEffect.MAY_BE_BLOCKED
     return check.effect_for(cause)
@@ -271,7 +281,8 @@ def _as_suspicion(problem: Problem, state: ClusterState, summary: str, detail: s
     # other sidecars do see one, so its summary speaks only for this sidecar.
     if problem.check is WRITES_UNKNOWN and problem.cause not in SEE_LEADER:
         return "This sidecar can't see a leader.", detail
-    may_work = problem.check.meaning.claims_no_majority and not is_half_lost(state)
+    claims_outage = problem.check.meaning.claims_no_majority and problem.cause is not STILL_COMMITS
+    may_work = claims_outage and not is_half_lost(state)
     return summary, joined(detail, _SUSPECTED) if may_work else detail
 
 
@@ -367,22 +378,26 @@ def about_writes(verdict: Verdict, size: int) -> str:
     )
 
 
-def loss_by_isolation(state: ClusterState, sidecar: SidecarStatus, since: float, now: float) -> Problem:
+def loss_by_isolation(
+    state: ClusterState, sidecar: SidecarStatus, writes: Writes, since: float, now: float
+) -> Problem:
     """Return a ``quorum_lost`` problem, with its texts, for a sidecar whose node is isolated.
 
     Such a sidecar can't tell whether the other voters have failed, or its own node is cut off. So the problem
     is only a suspicion. Prometheus pages for it, unless a sidecar that knows more about the cluster overrules
     it.
     """
-    problem = worded(implied_loss(state, sidecar, since), state, sidecar)
-    text = joined(in_doubt(state), problem.text)
+    problem = worded(implied_loss(state, sidecar, since), state, sidecar, writes=writes)
+    text = problem.text if problem.cause is STILL_COMMITS else joined(in_doubt(state), problem.text)
     # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
     # rules prefer the text of a sidecar that knows the real cause.
     problem = replace(problem, text=text, lasting_text=text, cause=None)
     return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
 
-def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Problem | None:
+def suspected_outage(
+    state: ClusterState, sidecar: SidecarStatus, notices: Notices, writes: Writes
+) -> Problem | None:
     """Return the outage that this sidecar suspects, but that too few other sidecars confirm, or None.
 
     The status page and the commands show this outage first. The result has the members and the advice of the
@@ -392,7 +407,8 @@ def suspected_outage(state: ClusterState, sidecar: SidecarStatus, notices: Notic
     candidates = (*notices.problems, *notices.pending)
     isolation = next((each for each in candidates if each.check is NODE_ISOLATED and each.own), None)
     if outage is None and isolation and state.isolated:
-        outage = worded(implied_loss(state, sidecar, isolation.since), state, sidecar, is_suspicion=True)
+        implied = implied_loss(state, sidecar, isolation.since)
+        outage = worded(implied, state, sidecar, writes=writes, is_suspicion=True)
     if outage is None or outage.check is not QUORUM_LOST:
         return outage
     about = TemplateContext.of(state.members, state.name_of, sidecar, outage.present.members)

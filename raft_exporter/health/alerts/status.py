@@ -21,6 +21,7 @@ from raft_exporter.health.checks.causes import MAY_LEAD, NOT_JOINED, SEALED
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import KNOWS_REMOVAL, NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.quorum import STILL_COMMITS
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
@@ -180,6 +181,8 @@ def _doubts_about_writes(
     )
     if verdict.quorum is None:
         yield _unknown_members(state, sidecar, notices)
+    if verdict.alone and verdict.writes.refutes_lost_quorum:
+        yield Doubt(f"{STILL_COMMITS.summary} {STILL_COMMITS.step}")
     if verdict.alone:
         yield Doubt(
             f"This sidecar can't tell whether the cluster works: its node {ALONE}. The quorum may be lost. "

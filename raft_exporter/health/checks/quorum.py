@@ -222,6 +222,15 @@ def _may_be_twin(inputs: CheckInput) -> bool:
     return is_elsewhere and inputs.voter_input.reported_leader is not None
 
 
+STILL_COMMITS: Final = Cause(
+    "still_commits",
+    "Check the firewalls for the Raft port, the name server, and the load of the hosts. Do not restart any "
+    "voter until that is fixed: only the open connections may still work.",
+    "Too few voters answer, but entries are still committed.",
+    effect=WriteEffect.FORWARDED_MAY_FAIL,
+)
+"""The cause that notifications give for ``quorum_lost`` while commits refute it (``quorum_proof.py``)."""
+
 QUORUM_LOST: Final = HealthCheck(
     name="quorum_lost",
     alert="RaftQuorumLost",
@@ -235,7 +244,7 @@ QUORUM_LOST: Final = HealthCheck(
     condition=_quorum_lost,
     effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
-    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), *connections.OF_NETWORK),
+    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), *connections.OF_NETWORK, STILL_COMMITS),
     meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
         # Sidecars that start during the repair can find further problems for a moment. This page keeps firing

@@ -18,7 +18,7 @@ from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.unproven_writes import UnprovenWrites
 from raft_exporter.health.history.write_periods import MAX_GAP, MAX_PERIODS, Measurement, WritePeriod
-from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.history.writes import RECENT_COMMIT, Inference, Writes
 from raft_exporter.health.inputs.write_probe import INTERVAL, SLOW_AFTER
 
 CALM: Final = 30.0
@@ -45,7 +45,7 @@ class WriteRecord:
         self.inferred: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
         """The periods of working and of blocked writes that the inference has proven, oldest first."""
         self.measured: deque[WritePeriod] = deque(maxlen=MAX_PERIODS)
-        """The periods that the write probes or the Go observer have measured, exact to a few seconds."""
+        """The periods that the write probes, the Go observer or commits have shown, to a few seconds."""
         self._offset = 0.0
         """How far the Unix time was ahead at the latest entry. That grows while the sidecar is paused."""
         self._counted_until = NEVER
@@ -102,6 +102,8 @@ class WriteRecord:
         self._add_inferred(before, writes, gap=writes.at - before.at + paused_for)
         if period := self._probed_period(before, writes, blocked_since):
             write_periods.add_probed(self.measured, period.in_unix_time(offset))
+        if progress := _committing_period(before, writes):
+            write_periods.add_observed(self.measured, progress.in_unix_time(offset))
         starts = [since for since in (blocked_since, writes.probes.interrupted_since) if since is not None]
         if starts:
             # The time before ``woke_at`` is left to the other sidecars, which have counted it.
@@ -161,6 +163,18 @@ def _blocked_period(before: Writes, writes: Writes, since: float) -> Measurement
     if not before.probes.can_tell and proven_before is not None:
         return Measurement(min(since, proven_before), writes.at, work=False)
     return Measurement(since, writes.at, work=False)
+
+
+def _committing_period(before: Writes, writes: Writes) -> Measurement | None:
+    """Return the time up to the last commit, if only commits refute a lost quorum. Otherwise, None.
+
+    Without this period, ``report`` would take the isolation of all nodes for proof of an outage.
+    """
+    if not writes.inference.refutes_lost_quorum or writes.probes.can_tell:
+        return None
+    end = writes.inference.committed_at
+    start = before.inference.committed_at if before.inference.refutes_lost_quorum else end - SLOW_AFTER
+    return Measurement(max(start, end - RECENT_COMMIT), end, work=True)
 
 
 def _proof(writes: Writes) -> Measurement | None:

@@ -17,7 +17,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.inputs.write_probe import SLOW_AFTER
 
-_RECENT_COMMIT: Final = 15.0
+RECENT_COMMIT: Final = 15.0
 """Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
 _REPORTED_WITHIN: Final = 20.0
 """Seconds by which the sign of a commit can be late. The metrics that need no token can be that old."""
@@ -68,6 +68,8 @@ class Inference(Struct, frozen=True, kw_only=True):
     """When the newest problem began that would block writes, pending or not. Infinite without one."""
     spared_since: float | None = None
     """Since when new connections to the leader fail, if requests still reach it over the open ones."""
+    refutes_lost_quorum: bool = False
+    """Whether entries are committed, although too few voters answer. See ``verdict/quorum_proof.py``."""
     is_blind: bool = False
     """Whether a rejected token keeps the sidecars from noticing a leader that hangs."""
     committed_at: float = NEVER
@@ -75,7 +77,7 @@ class Inference(Struct, frozen=True, kw_only=True):
 
     def has_recent_commit(self, now: float) -> bool:
         """Return whether this sidecar's node has just shown a commit."""
-        return now - self.committed_at < _RECENT_COMMIT
+        return now - self.committed_at < RECENT_COMMIT
 
 
 class Writes(Struct, frozen=True, kw_only=True):
@@ -109,7 +111,7 @@ class Writes(Struct, frozen=True, kw_only=True):
         is_unproven = not probes.work and not inference.has_recent_commit(at)
         if inference.work and inference.is_blind and is_unproven:
             # Writes may have stopped just after the last commit, even before that commit was reported.
-            doubted_since = min(inference.doubted_since, at - _RECENT_COMMIT - _REPORTED_WITHIN)
+            doubted_since = min(inference.doubted_since, at - RECENT_COMMIT - _REPORTED_WITHIN)
             inference = replace(inference, work=None, has_proof_of_work=False, doubted_since=doubted_since)
         if probes.fail or inference.work is False:
             state = WriteState.BLOCKED
@@ -130,6 +132,11 @@ class Writes(Struct, frozen=True, kw_only=True):
     def work(self) -> bool | None:
         """Whether clients can write through most servers, even if slowly. None if that is unknown."""
         return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
+
+    @property
+    def refutes_lost_quorum(self) -> bool:
+        """Whether writes commit through at least one server, although a problem suggests that they can't."""
+        return self.may_stop or self.inference.refutes_lost_quorum
 
     @property
     def latency(self) -> float | None:

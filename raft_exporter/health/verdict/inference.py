@@ -20,6 +20,7 @@ from raft_exporter.health.checks.connections import PORT_OF_LEADER
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, OF_PROBES, RECURRING, SHORT_LIVED
 from raft_exporter.health.checks.needs import LEADERS_REPORT, unheard_main_loops
 from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import MAX_GAP
 from raft_exporter.health.history.writes import Inference
@@ -51,15 +52,19 @@ def infer(
     suspected: Sequence[Problem],
     has_leader: bool | None,
     alone: bool,
+    refutes_lost_quorum: bool = False,
 ) -> Inference:
     """Return what all evidence except the write probes says about writes.
 
     ``findings`` are what this sidecar sees by itself. The other arguments are the fields of the verdict with
-    those names, except that ``problems`` includes the pending ones.
+    those names, except that ``problems`` includes the pending ones. ``refutes_lost_quorum`` is the answer of
+    ``quorum_proof.py``.
     """
     now, limits = vote.now, state.thresholds
     is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
     claimed_at = max((outage.since for outage in _outages(problems)), default=inf)
+    if refutes_lost_quorum:
+        problems, suspected = without_lost_quorum(problems), without_lost_quorum(suspected)
     problems, spared_since = _with_forwarding_test(vote, problems)
     work = _work(vote, voters, quorum, problems, has_leader=is_led, forwards=spared_since is not None)
     blocked_until = None
@@ -80,9 +85,15 @@ def infer(
         has_proof_of_work=bool(work) and _would_notice_hang(state, vote, findings),
         claimed_at=claimed_at,
         spared_since=spared_since,
+        refutes_lost_quorum=refutes_lost_quorum,
         is_blind=_is_blind(state, vote),
         committed_at=_committed_at(state),
     )
+
+
+def without_lost_quorum(problems: Iterable[Problem]) -> list[Problem]:
+    """Return the problems, except for those that state or suggest a lost quorum."""
+    return [problem for problem in problems if problem.check not in {QUORUM_LOST, NODE_ISOLATED}]
 
 
 def _outages(problems: Iterable[Problem]) -> list[Problem]:

@@ -26,8 +26,9 @@ from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.health.verdict.inference import infer, leader_commits
+from raft_exporter.health.verdict.inference import infer, leader_commits, without_lost_quorum
 from raft_exporter.health.verdict.ledger import Ledger
+from raft_exporter.health.verdict.quorum_proof import refutes_lost_quorum
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
 from raft_exporter.health.voters.standing import UNPROVEN, Standing, Voter
@@ -96,6 +97,8 @@ class Verdict(Struct, frozen=True, kw_only=True):
         member, quorum = state.members[peer], self.quorum
         if quorum is None or quorum.lost or self.writes.work is False or self.alone:
             return ""
+        if self.writes.refutes_lost_quorum:
+            return ""  # it is unknown which voters form the majority
         if member.removed or {member.detected.state, state.shown_state(peer)} != {State.ONLINE}:
             return ""
         return self._without_voter(state, peer, quorum.quorum) if member.is_voter else "Writes continue."
@@ -136,7 +139,8 @@ def judge(
     1. Take the problems on which the sidecars agree, and their agreed rating of each voter.
     2. Drop each claim that lacks proof. Without proof of a lost quorum, the sidecar is ``alone``.
     3. Add the earlier problems that are not proven to have ended, unless the sidecar is alone.
-    4. Decide whether there is a leader, and whether writes work.
+    4. If entries are still committed, take back the claim that the quorum is lost. Its problem stays.
+    5. Decide whether there is a leader, and whether writes work.
     """
     voters, now, voter_input = vote.voters(own_voters), vote.now, VoterInput.of(state, vote.now)
     counted = vote.problems(findings.pending | findings.firing, voters)
@@ -170,7 +174,12 @@ def judge(
     problems, pending = _by_phase(proven.values())
     leader = None if alone or is_denied else vote.leader
     suspected = _suspected(vote, findings, alone=alone)
-    has_leader = None if alone else _has_leader(state, leader, proven.values(), now)
+    suspected_quorum = quorum_of(voter_input, own_voters) if alone else quorum
+    claims = [*proven.values()]
+    if is_refuted := refutes_lost_quorum(state, probes, now):
+        quorum, suspected_quorum = _not_lost(quorum), _not_lost(suspected_quorum)
+        claims = without_lost_quorum(claims)
+    has_leader = None if alone else _has_leader(state, leader, claims, now)
     inference = infer(
         state,
         vote,
@@ -181,6 +190,7 @@ def judge(
         suspected=suspected,
         has_leader=has_leader,
         alone=alone,
+        refutes_lost_quorum=is_refuted,
     )
     return Verdict(
         leader=leader,
@@ -192,9 +202,14 @@ def judge(
         pending=pending,
         alone=alone,
         suspected=suspected,
-        suspected_quorum=quorum_of(voter_input, own_voters) if alone else quorum,
+        suspected_quorum=suspected_quorum,
         vote=vote,
     )
+
+
+def _not_lost(quorum: Quorum | None) -> Quorum | None:
+    """Return the numbers of a cluster that commits. Instead of ``lost``, the tolerance is unknown."""
+    return replace(quorum, lost=False, failure_tolerance=None) if quorum and quorum.lost else quorum
 
 
 def _with_probes(unverified: Problem, probes: ProbedWrites) -> Problem:
