@@ -221,7 +221,6 @@ rules: setup ## Generate the rule files, and the PrometheusRule for Kubernetes
 	$(PYTHON_BIN) -m rules
 	$(VENV)/bin/raft-exporter rules --format kubernetes > deploy/kubernetes/monitoring/prometheusrule.yaml
 	$(PYTHON_BIN) -m generators.stack_values > deploy/alertmanager/kube-prometheus-stack.yaml
-	$(PYTHON_BIN) -m generators.chart_exceptions > deploy/helm/raft-exporter/files/without-inhibition.yml
 
 .PHONY: dashboards
 dashboards: setup ## Generate the Grafana dashboards in grafana/dashboards from grafana/

@@ -14,7 +14,7 @@ from grafana.panels import Size, Words
 from grafana.promql import ANSWERING, KNOWN, SINCE, WITNESS, alerts, copied, label, of
 from grafana.tables import Column
 from raft_exporter.cli.site_dashboards import RUNBOOK_LINK
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP
+from raft_exporter.health.alerts.series import LAST_STEP
 
 _SIDECAR_DOWN: Final = "RaftExporterDown"
 OF_PROMETHEUS: Final = (
@@ -49,7 +49,7 @@ def _classified(rows: str) -> str:
 
 
 def _of_verdict() -> str:
-    main = promql.problems('raft_part_of=""')
+    main = promql.problems()
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {main})")
     rows = copied(rows, "raft_title", "problem")
     rows = f'label_replace({rows}, "ended", "Ended: ", "raft_step", "{LAST_STEP}")'

@@ -23,7 +23,6 @@ from raft_exporter.demo.receiver import Notification, Receiver
 _TIMEOUT: Final = 5.0
 _EXAMPLE_RECEIVER: Final = "http://127.0.0.1:9099"
 
-MINIMAL_ROUTES: Final = CONFIG.with_name("without-inhibition.yml")
 
 WHOLE: Final = (
     "min by (cluster) (raft_cluster_voters_online)"

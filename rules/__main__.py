@@ -1,4 +1,4 @@
-"""``python -m rules``: write the generated parts of the alerts, and of the examples for Alertmanager."""
+"""``python -m rules``: write the generated part of the alerts."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import re
 from pathlib import Path
 from typing import Final
 
-from rules import check_alerts, inhibitions
+from rules import check_alerts
 
 _ROOT: Final = Path(__file__).parents[1]
 _MARKS: Final = re.compile(
@@ -16,12 +16,8 @@ _MARKS: Final = re.compile(
 
 def files() -> dict[Path, str]:
     """Return the content that each file must have."""
-    parts = {
-        "rules/raft.alerts.yml": check_alerts.groups(),
-        "deploy/alertmanager/alertmanager.yml": "".join(inhibitions.rules()),
-        "deploy/compose/alertmanager.yml": "".join(inhibitions.rules()),
-    }
-    return {_ROOT / name: _with_part(_ROOT / name, part) for name, part in parts.items()}
+    path = _ROOT / "rules/raft.alerts.yml"
+    return {path: _with_part(path, check_alerts.groups())}
 
 
 def _with_part(path: Path, part: str) -> str:

@@ -6,12 +6,20 @@ import textwrap
 from typing import Final
 
 from raft_exporter.cli.site_rules import EXTERNAL, PLACE, TEXT_LABELS
-from raft_exporter.health.alert_timers import PAGE_RANGE
+from raft_exporter.health.alert_timers import PAGE_RANGE, TICKET_RANGE
+from raft_exporter.health.alerts.gravity import Gravity, gravity_of
 from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER
-from raft_exporter.health.checks.node import SOURCE_DOWN, STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.members import VOTERS_MISSING
+from raft_exporter.health.checks.node import (
+    NODE_ISOLATED,
+    SOURCE_DOWN,
+    STATE_UNKNOWN,
+    TEST_ALERT,
+    TOKEN_REFUSED,
+)
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.views.discovery import RUNBOOK_PATH
@@ -22,7 +30,7 @@ _GROUP_SIZE: Final = 20
 _TICKET: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
 # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-last_over_time({problem}[150s]) >= 2"""
+last_over_time({problem}[{ticket_range}s]) >= 2"""
 
 _PAGE: Final = """\
 # 2 or more: the sidecar is neither alone nor outvoted.
@@ -50,7 +58,7 @@ or
   or
   # The alert stays while a target is down, and for an hour after the last report.
   (
-    {firing}
+    {with_sources}
     and on (cluster, namespace)
     (up == 0 or last_over_time({problem}[1h]))
   )
@@ -99,21 +107,77 @@ or
   unless on (cluster, namespace) raft_cluster_repair >= {repair}
 )"""
 
-_STATE_UNKNOWN: Final = (
-    f"(\n{textwrap.indent(_TICKET + _UNLESS_REPAIRED, '  ')}\n)"
-    """
-# If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
-unless on (cluster, namespace) ALERTS{{alertname="RaftExporterDown"}}"""
-)
-
 _OWN_CONDITIONS: Final = {
     QUORUM_LOST: _QUORUM_LOST + _WITH_RESOLUTION,
     QUORUM_AT_RISK: _QUORUM_AT_RISK,
     NO_LEADER: _NO_LEADER + _WITH_RESOLUTION,
     WRITES_UNKNOWN: _WRITES_UNKNOWN + _WITH_RESOLUTION,
-    STATE_UNKNOWN: _STATE_UNKNOWN,
 }
 """A sidecar can't distinguish "I am cut off" from "the others are dead". Prometheus can."""
+
+_SPLIT: Final = 'ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}'
+_TWO_CLUSTERS: Final = f'last_over_time(raft_cluster_alert{{raft_check="two_clusters"}}[{PAGE_RANGE}s]) >= 2'
+_UNKNOWN: Final = 'ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}'
+_COVERED_BY: Final = {
+    QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT),
+    VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT),
+    # The alert RaftQuorumLost can outlast its problem until a sidecar can judge, and would hide a new step.
+    WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT),
+    NODE_ISOLATED: (
+        'ALERTS{alertname=~"RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk", alertstate="firing"}',
+    ),
+    SOURCE_DOWN: (_UNKNOWN,),
+    TOKEN_REFUSED: (_UNKNOWN, _SPLIT),
+    STATE_UNKNOWN: (_UNKNOWN, _SPLIT),
+}
+"""The alerts that cover that of a check, although its sidecar can't know that they fire.
+
+They come from Prometheus, from a suspicion, or from sidecars whose reports it lacks.
+"""
+_UNLESS_COVERED: Final = """
+# It does not begin beside an alert that its sidecar can't know of.
+unless on (cluster, namespace) (({covering}) unless on (cluster, namespace) {firing})"""
+_UNLESS: Final = {
+    NODE_ISOLATED: """
+# Below 0: a sidecar that is not alone (3 or more) misses the node, and notifies about it.
+unless on (cluster, namespace, raft_peer)
+(raft_cluster_peer < 0 and ignoring (raft_peer, raft_member, raft_override, raft_url)
+  raft_cluster_witness >= 3)""",
+    STATE_UNKNOWN: """
+# If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
+unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}""",
+}
+
+_WHILE_UNSEEN: Final = """
+# A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+or on ({identity}) group by ({labels}) (
+  {firing}
+  and on {unseen}
+  unless on ({identity}) (
+    ({problem} == 0 and on {judge}{solved})
+    # After a restart of Prometheus, old samples linger.
+    unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+  )
+)"""
+_OF_NODE: Final = {
+    # The range lets a sidecar that has restarted find its problem again.
+    "unseen": f"(cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[{TICKET_RANGE}s])",
+    "judge": "(cluster, namespace, job, instance, raft_peer) raft_cluster_witness",
+    # A sidecar that has restarted exports no 0. The others get a text for the end only from its report.
+    "solved": ' or raft_cluster_alert{{raft_check="{name}", raft_resolution!=""}}',
+}
+_OF_CLUSTER: Final = {
+    "unseen": "(cluster, namespace) raft:cluster_unseen",
+    "judge": "(cluster, namespace, job, instance) raft_cluster_witness >= 3",
+    "solved": "",
+}
+_SOURCES: Final = {
+    "peer": "raft_peer",
+    "name": "raft_member",
+    "missing": "raft_missing",
+    "worsened": "raft_worsened",
+}
+"""Each label that tells the alerts of one check apart, and the label of the series from which it comes."""
 
 _EXPRESSION: Final = """\
 topk by ({identity}) (1,
@@ -161,15 +225,20 @@ def groups() -> str:
     return text
 
 
+def _own_labels(check: HealthCheck) -> dict[str, str]:
+    """Return the part of ``_SOURCES`` that the alert of a check has."""
+    names = ["peer", "name"] if check.subject is not Subject.CLUSTER else []
+    names += ["missing"] if check is QUORUM_AT_RISK else []
+    names += ["worsened"] if gravity_of(check) >= Gravity.OUTAGE else []
+    return {name: _SOURCES[name] for name in names}
+
+
 def _alert(check: HealthCheck) -> str:
-    identity, text_labels = "cluster, namespace", list(TEXT_LABELS)
-    labels = {"external_cluster": _EXTERNAL_CLUSTER}
-    if check.subject is not Subject.CLUSTER:
-        identity, text_labels = f"{identity}, raft_peer", ["raft_peer", "raft_member", *text_labels]
-        labels = {"peer": "{{or $labels.raft_peer ``}}", "name": "{{or $labels.raft_member ``}}"} | labels
-    if check is QUORUM_AT_RISK:
-        identity, text_labels = f"{identity}, raft_missing", ["raft_missing", *text_labels]
-        labels = {"missing": "{{or $labels.raft_missing ``}}"} | labels
+    own = _own_labels(check)
+    identity = ", ".join(["cluster", "namespace", *(each for name, each in own.items() if name != "name")])
+    text_labels = [*own.values(), *TEXT_LABELS]
+    labels = {name: "{{or $labels." + each + " ``}}" for name, each in own.items()}
+    labels["external_cluster"] = _EXTERNAL_CLUSTER
     annotations = {
         "summary": f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
         "description": _DESCRIPTION,
@@ -181,6 +250,8 @@ def _alert(check: HealthCheck) -> str:
     if check is SOURCE_DOWN:
         of_hosts = _expression(check, f"{identity}, raft_member", text_labels, ', raft_peer=""')
         expression = _expression(check, identity, text_labels, ', raft_peer!=""') + _FOR_EACH_HOST + of_hosts
+    if check not in {QUORUM_LOST, TEST_ALERT}:
+        expression += _while_unseen(check, identity)
     return _ALERT.format(
         check=check,
         expression=textwrap.indent(expression, " " * 6),
@@ -192,7 +263,12 @@ def _alert(check: HealthCheck) -> str:
 
 def _expression(check: HealthCheck, identity: str, text_labels: list[str], matchers: str = "") -> str:
     """Return the query with one series for each value of the labels in ``identity``."""
-    condition = textwrap.indent(_condition(check, matchers), " " * 4)
+    condition, exceptions = _condition(check, matchers), _UNLESS.get(check, "")
+    if covering := _COVERED_BY.get(check):
+        exceptions += _UNLESS_COVERED.format(covering=" or ".join(covering), firing=_firing(check))
+    if exceptions:
+        condition = f"(\n{textwrap.indent(condition, '  ')}\n){exceptions}"
+    condition = textwrap.indent(condition, " " * 4)
     return _EXPRESSION.format(identity=identity, text_labels=", ".join(text_labels), condition=condition)
 
 
@@ -203,9 +279,36 @@ def _condition(check: HealthCheck, matchers: str) -> str:
     return _OWN_CONDITIONS.get(check, usual).format(
         repair=repair,
         page_range=PAGE_RANGE,
+        ticket_range=TICKET_RANGE,
         resolution=f'raft_cluster_alert{{raft_check="{check.name}", raft_resolution!=""}}',
         problem=f'raft_cluster_alert{{raft_check="{check.name}"{matchers}}}',
-        firing=f'ALERTS{{alertname="{check.alert}", alertstate="firing"}}',
+        firing=_firing(check),
+        with_sources=_with_sources(check),
+    )
+
+
+def _firing(check: HealthCheck) -> str:
+    return f'ALERTS{{alertname="{check.alert}", alertstate="firing"}}'
+
+
+def _with_sources(check: HealthCheck) -> str:
+    """Return the query for a firing alert, with the labels of the series from which it came."""
+    firing = _firing(check)
+    for name, source in _own_labels(check).items():
+        # In the series ALERTS, a label whose template had no result has the template's text.
+        firing = f'label_replace({firing}, "{source}", "$1", "{name}", "([^{{].*)")'
+    return firing
+
+
+def _while_unseen(check: HealthCheck, identity: str) -> str:
+    """Return the clause that keeps an alert firing while Prometheus can't see whether it has ended."""
+    parts = _OF_NODE if check.subject is Subject.NODE else _OF_CLUSTER
+    return _WHILE_UNSEEN.format(
+        identity=identity,
+        labels=", ".join(["cluster", "namespace", *_own_labels(check).values()]),
+        firing=_with_sources(check),
+        problem=f'raft_cluster_alert{{raft_check="{check.name}"}}',
+        **{part: text.format(name=check.name) for part, text in parts.items()},
     )
 
 

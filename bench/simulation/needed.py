@@ -55,7 +55,7 @@ def needless_notifications(history: History, heard: Sequence[Heard], setup: Setu
 
 def watched_for(script: Script) -> float:
     """Return for how many seconds the sidecars can run after the operators' last question."""
-    return ENDED + (_WINDOW_EMPTIES if script.slow_disks else 0.0)
+    return ENDED + (_WINDOW_EMPTIES if script.slow_disks or script.slow_links else 0.0)
 
 
 def endless_alerts(history: History, raised: Sequence[RaisedAlert], bad: Spans) -> Iterator[Violation]:
@@ -92,7 +92,15 @@ def _alert(first: Heard, heard: Sequence[Heard]) -> Alert:
     )
     severity, peer, missing = (first.labels[name] for name in ("severity", "peer", "missing"))
     span = first.began, next(ends, inf)
-    return Alert(first.name, *span, severity=severity, peer=peer or missing, member=peer, notified=first.at)
+    return Alert(
+        first.name,
+        *span,
+        severity=severity,
+        peer=peer or missing,
+        member=peer,
+        notified=first.at,
+        summary=first.summary,
+    )
 
 
 def _writes(world: World, committing: Sequence[str]) -> list[Write]:

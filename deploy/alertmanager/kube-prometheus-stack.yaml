@@ -17,28 +17,16 @@ alertmanager:
         - matchers: [alertname = Watchdog]
           receiver: "null"
         # For raft-exporter.
-        - matchers: [alertname =~ "RaftLeaderStalled|RaftLeaderUnresponsive|RaftLeaderDeposed|RaftApplyStalled", severity = critical]
-          receiver: pager
-          group_by: [cluster, namespace, external_cluster, alertname, peer]
-          group_wait: 1s
-          group_interval: 10s
-          repeat_interval: 4h
         - matchers: [alertname =~ "Raft.+", severity = critical]
           receiver: pager
-          group_by: [cluster, namespace, external_cluster, alertname, missing]
+          group_by: [cluster, namespace, external_cluster, alertname, peer, missing, worsened]
           group_wait: 1s
           group_interval: 10s
           repeat_interval: 4h
-        - matchers: [alertname =~ "RaftTokenRefused|RaftTokenExpiring|RaftExporterCertificateExpiring|RaftSourceDown|RaftStateUnknown", severity = warning]
-          receiver: ticket
-          group_by: [cluster, namespace, external_cluster, alertname]
-          group_wait: 30s
-          group_interval: 5m
-          repeat_interval: 24h
         - matchers: [alertname =~ "Raft.+", severity = warning]
           receiver: ticket
           group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
-          group_wait: 30s
+          group_wait: 1s
           group_interval: 30s
           repeat_interval: 24h
         - matchers: [alertname =~ "Raft.+", severity = info]
@@ -57,65 +45,11 @@ alertmanager:
       - target_matchers: [alertname = InfoInhibitor]
       # For raft-exporter.
       - source_matchers: [alertname = RaftQuorumLost]
-        target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftNoLeader|RaftLeaderStalled|RaftLeaderUnresponsive|RaftLeaderDeposed|RaftApplyStalled|RaftCommitStalled|RaftPeerOffline|RaftNodeStalled|RaftNodeIsolated|RaftQuorumUnknown|RaftWritesUnknown|RaftNoReporters|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNotInConfiguration|RaftDiskFull|RaftSourceDown|RaftExporterDown|RaftTokenRefused|RaftStateUnknown|RaftTokenExpiring|RaftLeaderChurn|RaftCommitSlow|RaftStaleLeader|RaftCertificateExpiring"]
+        target_matchers: [alertname =~ "RaftNoLeader|RaftLeaderStalled|RaftLeaderUnresponsive|RaftLeaderDeposed|RaftApplyStalled|RaftQuorumAtRisk"]
         equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftNoLeader]
-        target_matchers: [alertname =~ "RaftCommitStalled|RaftLeaderChurn|RaftLeaderUnresponsive|RaftQuorumAtRisk|RaftPeerOffline|RaftNodeStalled|RaftNodeIsolated|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNotInConfiguration|RaftDiskFull|RaftPeerFlapping|RaftAddressChanged|RaftSourceDown|RaftExporterDown|RaftStateUnknown"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftLeaderStalled]
-        target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftLeaderUnresponsive|RaftCommitStalled|RaftNodeStalled|RaftReplicationStalled|RaftFollowerLagging|RaftNoLeader"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftLeaderUnresponsive]
-        target_matchers: [alertname =~ "RaftCommitStalled|RaftPartialPartition|RaftQuorumAtRisk"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftTwoClusters]
-        target_matchers: [alertname =~ "RaftPeerOffline|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTokenRefused|RaftStaleLeader"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftPeerFlapping]
-        target_matchers: [alertname =~ "RaftPeerOffline|RaftSourceDown|RaftExporterDown"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftPeerOffline]
-        target_matchers: [alertname =~ "RaftNodeStalled|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftSourceDown|RaftNodeIsolated|RaftReportersDisagree|RaftExporterDown"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftNodeStalled]
-        target_matchers: [alertname =~ "RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftSourceDown|RaftReportersDisagree|RaftExporterDown"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftPartialPartition]
-        target_matchers: [alertname =~ "RaftSourceDown|RaftTermRunaway|RaftReplicationStalled|RaftFollowerLagging"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftReplicationStalled]
-        target_matchers: [alertname =~ "RaftFollowerLagging|RaftSourceDown|RaftExporterDown"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftDiskFull]
-        target_matchers: [alertname =~ "RaftDiskFullSoon|RaftPeerOffline|RaftPeerFlapping|RaftReplicationStalled|RaftFollowerLagging"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftLeaderStalled]
-        target_matchers: [alertname =~ "RaftSourceDown"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftLeaderUnresponsive]
-        target_matchers: [alertname =~ "RaftSourceDown|RaftCertificateExpiring|RaftReplicationStalled|RaftFollowerLagging"]
-        equal: [cluster, namespace, external_cluster, peer]
-      - source_matchers: [alertname = RaftTwoClusters]
-        target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftVotersMissing"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftSplitBrain, term = ""]
-        target_matchers: [alertname =~ "RaftQuorumAtRisk|RaftTooManyReporters|RaftVotersMissing|RaftTokenRefused|RaftStateUnknown|RaftWritesUnknown"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftQuorumAtRisk]
-        target_matchers: [alertname =~ "RaftPeerOffline|RaftNodeStalled|RaftNodeIsolated|RaftPartialPartition|RaftReplicationStalled|RaftFollowerLagging|RaftTermRunaway|RaftVotersMissing|RaftNotInConfiguration|RaftDiskFull|RaftPeerFlapping|RaftAddressChanged|RaftStateUnknown"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftQuorumAtRisk]
-        target_matchers: [alertname =~ "RaftSourceDown|RaftExporterDown", peer = ""]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftQuorumAtRisk, missing =~ ".+"]
-        target_matchers: [alertname =~ "RaftQuorumAtRisk", missing = ""]
+      - source_matchers: [alertname =~ "RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk|RaftPeerOffline"]
+        target_matchers: [alertname = RaftNodeIsolated]
         equal: [cluster, namespace, external_cluster]
       - source_matchers: [alertname = RaftWritesUnknown]
         target_matchers: [alertname =~ "RaftSourceDown|RaftTokenRefused|RaftStateUnknown"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftNoReporters]
-        target_matchers: [alertname =~ "RaftExporterDown"]
-        equal: [cluster, namespace, external_cluster]
-      - source_matchers: [alertname = RaftPeerOffline]
-        target_matchers: [alertname =~ "RaftVotersMissing"]
         equal: [cluster, namespace, external_cluster]

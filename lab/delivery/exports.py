@@ -25,6 +25,7 @@ class Labels(NamedTuple):
     severity: str
     peer: str = ""
     missing: str = ""
+    worsened: str = ""
 
 
 class Texts(NamedTuple):
@@ -42,12 +43,12 @@ class Series(NamedTuple):
     peer: str = ""
     missing: str = ""
     texts: Texts = Texts()
-    part_of: str = ""
+    worsened: str = ""
 
     @property
     def labels(self) -> Labels:
         check = BY_NAME[self.check]
-        return Labels(check.alert, check.severity.value, self.peer, self.missing)
+        return Labels(check.alert, check.severity.value, self.peer, self.missing, self.worsened)
 
 
 class Scrape(NamedTuple):
@@ -56,6 +57,8 @@ class Scrape(NamedTuple):
     witness: float
     weights: dict[Series, float]
     repair: float = 0
+    away: frozenset[str] = frozenset()
+    """The members whose ``raft_cluster_peer`` is below 0."""
 
 
 class Post(NamedTuple):
@@ -93,7 +96,9 @@ class Reader:
         samples = {each.name: rows for each, rows in self._metrics.collect(verdict, None, "", observed)}
         ((_, witness),) = samples[metrics.WITNESS.name]
         weights = {_series(labels): weight for labels, weight in samples[metrics.ALERT.name]}
-        return Scrape(witness, weights, sum(value for _, value in samples.get("raft_cluster_repair", ())))
+        repair = sum(value for _, value in samples[metrics.REPAIR.name])
+        away = frozenset(labels[0] for labels, value in samples[metrics.PEER.name] if value < 0)
+        return Scrape(witness, weights, repair, away)
 
     def direct(self, observed: float, now: float) -> list[Post]:
         return [
@@ -112,5 +117,5 @@ def _series(values: tuple[str, ...]) -> Series:
     description = " ".join(filter(None, (labels["raft_text"], labels["raft_step"], labels["raft_more"])))
     texts = Texts(labels["raft_title"], description, labels["raft_resolution"])
     return Series(
-        labels["raft_check"], labels["raft_peer"], labels["raft_missing"], texts, labels["raft_part_of"]
+        labels["raft_check"], labels["raft_peer"], labels["raft_missing"], texts, labels["raft_worsened"]
     )

@@ -10,14 +10,16 @@ from typing import Final
 from lab.delivery.exports import Labels, Post, Scrape, Series, Texts
 from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.alerts.witness import Witness
-from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import HealthCheck, Severity
+from raft_exporter.health.checks import BY_NAME, importance
+from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.leader import NO_LEADER
+from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 
 EVALUATION_INTERVAL: Final = 5
-_RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 150.0}
+_RECORDING_INTERVAL: Final = 30
+_RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 180.0}
 """Seconds for which a rule counts the last sample of a series that has vanished."""
 _ALONE_RANGE: Final = 75.0
 """The same for RaftQuorumAtRisk after a repair, if the sidecar is alone."""
@@ -27,6 +29,17 @@ _CONFIRMED: Final = 2
 """The lowest ``raft_cluster_alert`` that is more than a suspicion."""
 _HAS_VERDICT: Final = 3
 """The lowest ``raft_cluster_witness`` of a sidecar that can judge its cluster."""
+_FINDS_AGAIN: Final = 120.0
+"""Seconds for which a cluster stays unseen after a time in which no sidecar answered."""
+_UNSEEN_RANGE: Final = 180.0
+"""Seconds for which the alert about a node stays after its sidecar was last recorded as unseen."""
+_COVERED_BY: Final = {
+    "RaftQuorumAtRisk": {"RaftTwoClusters"},
+    "RaftVotersMissing": {"RaftTwoClusters"},
+    "RaftNodeIsolated": {"RaftQuorumLost", "RaftNoLeader", "RaftQuorumAtRisk"},
+    **{name: {"RaftWritesUnknown"} for name in ("RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown")},
+}
+"""The alerts beside which each alert does not begin."""
 
 
 @dataclass
@@ -45,20 +58,31 @@ class RaisedAlert:
 class Prometheus:
     """Takes scrapes, and sends alerts."""
 
-    def __init__(self) -> None:
+    def __init__(self, recording_interval: float = _RECORDING_INTERVAL) -> None:
+        self._recording_interval = recording_interval
         self.raised: list[RaisedAlert] = []
         self._latest: dict[Labels, RaisedAlert] = {}
         self._targets: dict[str, Scrape] = {}
         self._samples: dict[tuple[str, Series], tuple[float, float]] = {}
+        self._down: set[str] = set()
+        self._unseen_at: dict[str, float] = {}
+        self._is_cluster_unseen = False
+        self._recordings = [(-inf, False)]
+        """For each evaluation of the recording rules: its time, and whether all sidecars were down."""
 
     def take(self, node: str, scrape: Scrape | None, now: float) -> None:
+        self._down = self._down - {node} if scrape else self._down | {node}
         self._targets[node] = scrape = scrape or Scrape(0, {})
         self._samples |= {(node, series): (now, weight) for series, weight in scrape.weights.items()}
 
     def evaluate(self, severity: Severity, now: float) -> Iterator[Post]:
         """Evaluate the group of the pages, or that of the tickets."""
-        matching = self._matching(severity, now)
-        for labels, series in matching.items():
+        if now - self._recordings[-1][0] >= self._recording_interval:
+            self._record(now)
+        matching = self._kept(severity, now) | self._matching(severity, now)
+        for labels, series in sorted(matching.items(), key=lambda each: importance((each[1].check, ""))):
+            if self._is_covered(labels):
+                continue
             if not self._fires(labels):
                 self._latest[labels] = RaisedAlert(BY_NAME[series.check], labels, series.texts, now)
                 self.raised.append(self._latest[labels])
@@ -71,6 +95,49 @@ class Prometheus:
                 alert.sent_at = now
                 yield Post(now, alert.labels, alert.texts, alert.began, min(alert.ended, now + 4 * _RESEND))
 
+    def _record(self, now: float) -> None:
+        """Evaluate the two recording rules."""
+        self._unseen_at |= dict.fromkeys(self._down, now)
+        is_alone = any(each.witness == Witness.ALONE for each in self._targets.values())
+        is_unjudged = bool(self._down or is_alone) and self._witness < _HAS_VERDICT
+        is_blind = bool(self._down) and self._down == self._targets.keys()
+        earlier = (blind for at, blind in reversed(self._recordings) if at <= now - _FINDS_AGAIN)
+        self._is_cluster_unseen = is_unjudged or next(earlier, False)
+        self._recordings.append((now, is_blind))
+
+    def _kept(self, severity: Severity, now: float) -> dict[Labels, Series]:
+        """Return the alerts that go on because Prometheus can't see whether they have ended."""
+
+        def is_unseen(alert: RaisedAlert) -> bool:
+            if alert.check.subject is Subject.NODE:
+                was_unseen = now - self._unseen_at.get(alert.labels.peer, -inf) < _UNSEEN_RANGE
+                judges = [each for node, each in self._targets.items() if node == alert.labels.peer]
+            else:
+                was_unseen = self._is_cluster_unseen
+                judges = [each for each in self._targets.values() if each.witness >= _HAS_VERDICT]
+            solved = (series.labels for each in judges for series, value in each.weights.items() if not value)
+            told = (series for each in self._targets.values() for series in each.weights)
+            is_over = alert.check.subject is Subject.NODE and any(
+                series.labels == alert.labels and series.texts.resolution for series in told
+            )
+            return was_unseen and not is_over and alert.labels not in solved
+
+        return {
+            labels: Series(alert.check.name, texts=Texts(alert.check.headline.format(member=labels.peer)))
+            for labels, alert in self._latest.items()
+            if alert.check.severity is severity and alert.check not in {QUORUM_LOST, TEST_ALERT}
+            if self._fires(labels) and is_unseen(alert)
+        }
+
+    def _is_covered(self, labels: Labels) -> bool:
+        firing = {each.alertname for each in self._latest if self._fires(each)}
+        if labels.alertname in firing:
+            return False
+        if labels.alertname == WRITES_UNKNOWN.alert:
+            present = (each for target in self._targets.values() for each in target.weights.items())
+            return any(series.check == QUORUM_LOST.name and weight > 1 for series, weight in present)
+        return not firing.isdisjoint(_COVERED_BY.get(labels.alertname, ()))
+
     def _fires(self, labels: Labels) -> bool:
         return labels in self._latest and self._latest[labels].ended == inf
 
@@ -82,14 +149,16 @@ class Prometheus:
             if weight and BY_NAME[series.check].severity is severity
             if self._matches(series, weight, now - at, self._targets[node])
         ]
-        lost = Series(QUORUM_LOST.name, texts=Texts(QUORUM_LOST.headline))
-        if severity is Severity.CRITICAL and self._fires(lost.labels) and self._witness < _HAS_VERDICT:
-            found.append((1, lost))
+        for worsened in (
+            ("", "true") if severity is Severity.CRITICAL and self._witness < _HAS_VERDICT else ()
+        ):
+            lost = Series(QUORUM_LOST.name, texts=Texts(QUORUM_LOST.headline), worsened=worsened)
+            found += [(1, lost)] if self._fires(lost.labels) else []
         return {series.labels: series for _, series in sorted(found)}
 
     @property
     def _witness(self) -> float:
-        return max(scrape.witness for scrape in self._targets.values())
+        return max((scrape.witness for scrape in self._targets.values()), default=0)
 
     def _matches(self, series: Series, weight: float, age: float, target: Scrape) -> bool:
         """Return whether the last sample of a series matches the rule of its check."""
@@ -98,6 +167,9 @@ class Prometheus:
         is_repaired = ending is not None and any(each.repair >= ending for each in self._targets.values())
         is_kept = age < _RANGE[check.severity] and check is not QUORUM_LOST and not is_repaired
         brings_resolution = is_present and fires and bool(series.texts.resolution)
+        judges = (each for each in self._targets.values() if each.witness >= _HAS_VERDICT)
+        if check is NODE_ISOLATED and any(series.peer in each.away for each in judges):
+            return False
         if check is WRITES_UNKNOWN:
             return brings_resolution or (weight > self._witness if is_present else fires and is_kept)
         if weight >= _CONFIRMED:

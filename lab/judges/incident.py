@@ -41,8 +41,8 @@ def gravity(page: Heard) -> Gravity:
 def repeated_pages(heard: Sequence[Heard], blocked: Times) -> Iterator[tuple[Heard, Heard]]:
     """Yield each page about an outage that is no news, with the earlier page that had told the same.
 
-    A page is news if it begins an incident, or has a graver effect. So is an alert that the incident has not
-    had yet, if writes have failed for ``NEW_STEP``: it has another first step.
+    A page is news if it begins an incident, or has a graver effect. So is an alert or a member that the
+    incident has not had yet, if writes have failed for ``NEW_STEP``: it has another first step.
     """
     blocked = sorted(blocked)
     starts = [
@@ -55,9 +55,14 @@ def repeated_pages(heard: Sequence[Heard], blocked: Times) -> Iterator[tuple[Hea
         recent = ((start, end) for start, end in blocked if start <= page.began < end + CALM)
         has_lasted = any(start + NEW_STEP <= min(end, page.at) for start, end in recent)
         covering = (each for each in told if gravity(each) >= gravity(page))
-        if earlier := next((each for each in covering if each.name == page.name or not has_lasted), None):
+        repeated = (each for each in covering if _subject(each) == _subject(page) or not has_lasted)
+        if earlier := next(repeated, None):
             yield page, earlier
         told.append(page)
+
+
+def _subject(page: Heard) -> tuple[str, str]:
+    return page.name, page.labels.get("peer", "")
 
 
 def untold_outages(heard: Sequence[Heard], due: Times) -> Iterator[tuple[float, float]]:

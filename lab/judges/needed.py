@@ -6,7 +6,9 @@ from math import inf
 from lab.judges.belief import OUTAGES
 from lab.judges.counting import COUNTING, adds_up_steps, is_true
 from lab.judges.history import Rule, Step
+from lab.judges.incident import NEW_STEP
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.write_sentences import WriteEffect
 
 PAUSE = 15.0
 """Seconds for which writes can pause in routine work."""
@@ -16,6 +18,9 @@ _CATCHING_UP = 15.0
 """Seconds between the start of a server and the end of its absence for the sidecars."""
 _APART = 10.0
 """Seconds between two faults that are not one incident."""
+
+_HANDOVER = 75.0
+"""Seconds in which a page must end after the next one has come: a minute without a relapse, and a scrape."""
 
 _BLAMING = {check.alert for check in CHECKS if check.meaning.lowers_tolerance} | {"RaftStateUnknown"}
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
@@ -48,6 +53,7 @@ def needless(history, away):
             not second.is_resumed
             and _repeats(history, first, second)
             and not _takes_over(history, first, second)
+            and not _has_new_step(history, first, second)
         ):
             yield Rule.ONLY_ONCE, second, f"{first.name} had notified about the same fault"
 
@@ -81,7 +87,12 @@ def _blames(alert):
 
 
 def _effect(alert):
-    """A lost quorum is worse than any other outage: no election can end it."""
+    """A lost quorum is worse than any other outage: no election can end it.
+
+    That writes may stop is worse than a risk, and better than an outage.
+    """
+    if WriteEffect.MAY_STOP in alert.summary or "still committed" in alert.summary:
+        return 1.5
     return (alert.severity == "critical") + (alert.name in OUTAGES) + (alert.name == "RaftQuorumLost")
 
 
@@ -101,6 +112,19 @@ def _takes_over(history, first, second):
     statuses = next((each.statuses for each in reversed(history.polls) if each.began < second.notified), {})
     are_blind = set(statuses.values()) == {"unknown"} and statuses.keys() <= forgetful
     return second.name == "RaftWritesUnknown" and are_blind
+
+
+def _has_new_step(history, first, second):
+    """Return whether the second page has another first step, so that the person needs it.
+
+    That is so if it replaces the first page, whose cause has ended, or says that Prometheus has gone blind.
+    """
+    is_other = second.severity == "critical" and (second.name, second.peer) != (first.name, first.peer)
+    replaces = (
+        first.began + NEW_STEP <= second.began + history.longer_scrape
+        and first.ended <= second.notified + _HANDOVER + history.longer_scrape
+    )
+    return is_other and (replaces or second.name == "RaftNoReporters")
 
 
 def _repeats(history, first, second):

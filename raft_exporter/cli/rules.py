@@ -48,12 +48,15 @@ _RECORDING_FILES: Final = ("raft.rules.yml", "raft.earlier.yml")
     help='"victoriametrics" is for vmalert before 1.141. "managed" is for Grafana, Amazon, Google and Azure.',
 )
 @click.option(
-    "--alerts-only", is_flag=True, expose_value=False, help="Has no effect, because all rules are alerts."
+    "--alerts-only",
+    is_flag=True,
+    help="Leave out the two recording rules. An alert can then resolve while its sidecar can't be scraped.",
 )
 @click.option(
     "--without-inhibition",
     is_flag=True,
-    help="Write alerts that need no inhibit rules in Alertmanager. A problem's consequences do not fire.",
+    expose_value=False,
+    help="Has no effect, because the same rules work with and without inhibit rules.",
 )
 @site_options
 @click.option(
@@ -76,6 +79,7 @@ def rules(
     *,
     format_: RuleFormat,
     target: RuleEngine,
+    alerts_only: bool,
     namespace: str | None,
     label: dict[str, str],
     **options: Any,
@@ -88,8 +92,8 @@ def rules(
     site = Site(**options)
     _check_alert_labels(site)
     name, text = ALERT_FILE, rules_text()
-    if (site, target, format_) != (Site(), "prometheus", "prometheus"):
-        text = _dumped(adapted_rules(text, site, target))
+    if alerts_only or (site, target, format_) != (Site(), "prometheus", "prometheus"):
+        text = _dumped(adapted_rules(text, site, target, alerts_only=alerts_only))
     if format_ == "kubernetes":
         name, text = _KUBERNETES_FILE, _prometheus_rule(text, namespace, label)
     if to is None:
@@ -102,7 +106,7 @@ def rules(
 
 
 def _empty_recording_files(folder: Path) -> None:
-    """Empty the files with recording rules in ``folder``, and warn about each.
+    """Empty the files with the recording rules of 0.10.0 in ``folder``, and warn about each.
 
     Those rules read metrics that the sidecars do not export, so their series would hide problems. The files
     are not deleted, because ``promtool check config`` fails if ``rule_files`` names a missing file.
@@ -110,7 +114,7 @@ def _empty_recording_files(folder: Path) -> None:
     found = [name for name in _RECORDING_FILES if (folder / name).exists()]
     for path in write_out(folder, dict.fromkeys(found, "groups: []\n")):
         click.echo(
-            f"warning: emptied {path}, because this version has no recording rules. "
+            f"warning: emptied {path}, because its recording rules no longer work. "
             "Remove the file from rule_files in Prometheus, and delete it",
             err=True,
         )

@@ -27,7 +27,6 @@ class Site(Struct, frozen=True):
     runbook_url: str = ""
     grafana_url: str = ""
     alert_label: tuple[str, ...] = ()
-    without_inhibition: bool = False
 
     @property
     def identity(self) -> tuple[str, ...]:

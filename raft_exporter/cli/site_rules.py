@@ -5,6 +5,7 @@ The templates of the Helm chart do the same.
 
 from __future__ import annotations
 
+import hashlib
 import json
 import re
 import textwrap
@@ -13,7 +14,6 @@ from typing import Any, Final, Literal, TypeAlias
 import yaml
 
 from raft_exporter.cli.site_options import Site
-from raft_exporter.cli.without_inhibition import add_exceptions, leave_out_parts
 from raft_exporter.config.alert_labels import dashboard_link
 
 RuleEngine: TypeAlias = Literal["prometheus", "victoriametrics", "managed"]
@@ -27,6 +27,8 @@ These are the label list ``(cluster, namespace``, and the names of scraped metri
 """
 _ALERTS_SELECTOR: Final = re.compile(r"last_over_time\(ALERTS\{.*?\}\[\w+\]\)|ALERTS\{.*?\}")
 """Matches the part of a rule's expression that reads the series ``ALERTS``."""
+_RECORDED: Final = re.compile(r"\braft:\w+")
+"""Matches the name of a series that the rules record."""
 
 TEXT_LABELS: Final = ("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution", "raft_url")
 """The labels that carry the texts and the link of an alert. They can change during an incident."""
@@ -43,25 +45,36 @@ EXTERNAL: Final = "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{
 """The template that puts Prometheus' external label ``cluster`` before the cluster's name, if it differs."""
 
 
-def adapted_rules(text: str, site: Site, engine: RuleEngine) -> dict[str, Any]:
+def adapted_rules(text: str, site: Site, engine: RuleEngine, *, alerts_only: bool = False) -> dict[str, Any]:
     """Return the content of the rule file ``text``, adapted to the labels of ``site`` and to ``engine``."""
     document: dict[str, Any] = yaml.safe_load(text)
     for group in document["groups"]:
         if engine == "managed":
             group["interval"] = "1m"
+        group["rules"] = [rule for rule in group["rules"] if "alert" in rule or not alerts_only]
         for rule in group["rules"]:
-            if site.without_inhibition:
-                add_exceptions(rule)
+            if site.selector:
+                _keep_records_apart(rule, site.selector)
             rule["expr"] = _expression(rule["expr"], site)
-            # Call ``leave_out_parts`` only after ``_expression``. ``leave_out_parts`` adds the label
-            # ``raft_part_of``, which ``_expression`` would mistake for a metric.
-            if site.without_inhibition:
-                leave_out_parts(rule)
+            if "record" in rule:
+                continue
             _adapt_to_engine(rule, engine)
             _adapt_to_site(rule, site)
             if engine == "victoriametrics" and "raft_url" in rule["labels"]:
                 _query_the_texts(rule, site)
     return document
+
+
+def _keep_records_apart(rule: dict[str, Any], selector: str) -> None:
+    """Let a rule write and read only the recorded series of the rules with the same selector.
+
+    One engine can load the rules twice, for the targets of two teams. Neither copy sees the other's sidecars,
+    so each would take the other's clusters for unseen, and keep their alerts firing.
+    """
+    name = hashlib.sha256(selector.encode()).hexdigest()[:8]
+    rule["expr"] = _RECORDED.sub(rf'\g<0>{{rule_set="{name}"}}', rule["expr"])
+    if "record" in rule:
+        rule["labels"] = {"rule_set": name}
 
 
 def _expression(text: str, site: Site) -> str:
@@ -138,7 +151,7 @@ def _query_the_texts(rule: dict[str, Any], site: Site) -> None:
     if "raft_title" in rule["labels"]:
         metric = "raft_cluster_alert"
         matchers.append(f'raft_check="{rule["labels"]["check"]}"')
-        names += [name for name in ("raft_peer", "raft_missing") if name in rule["labels"]]
+        names += [name for name in ("raft_peer", "raft_missing", "raft_worsened") if name in rule["labels"]]
     matchers += (f"{name}=%q" for name in names)
     query = _quoted(f"topk(1, {metric}{{{', '.join(filter(None, matchers))}}} > 0)")
     values = " ".join(f"(or $labels.{name} ``)" for name in names)

@@ -566,6 +566,29 @@ class UnverifiedProblem(Struct, frozen=True):
     """The voters in the label ``missing`` of the problem's alert."""
 
 
+class Told(Struct, frozen=True):
+    """An open alert: its labels, and how grave its problem was when the alert began.
+
+    ``check`` and ``peer`` identify that problem. The alert keeps them if the fault moves to another member.
+    """
+
+    check: Id
+    peer: Name = ""
+    missing: Rows[Id] = ()
+    """The voters in the label ``missing``. They stay listed if the cluster removes or replaces them."""
+    gravity: Annotated[int, Meta(ge=0, le=99)] = 0
+    """What the problem meant for writes. A higher number is graver."""
+    worsened: bool = False
+    """Whether the alert follows one of the same check that had a milder effect."""
+    is_suspicion: bool = False
+    """Whether Prometheus decides if the alert fires, so that no sidecar knows whether it was sent."""
+
+    @property
+    def key(self) -> tuple[str, str]:
+        """The check and the member."""
+        return self.check, self.peer
+
+
 class ReportedAbsence(Struct, frozen=True):
     """How long a member has been away, as one sidecar reports it to the others.
 
@@ -662,7 +685,6 @@ ASSESSMENT_KEYS: Final = {
     "abstains": "blind",
     "cant_tell": "unsure",
     "cant_tell_members": "unseen",
-    "inhibiting": "covering",
 }
 """The names under which fields of ``Assessment`` appear in reports and in evidence files.
 
@@ -728,26 +750,19 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """
     at_risk: Rows[Id] = ()
     """The members for which ``quorum_at_risk`` fires."""
-    inhibiting: Rows[tuple[Id, Name]] = ()
-    """The reporting sidecar's firing alerts that can inhibit other alerts.
-
-    Each is a pair of the check's name and the member's id. A sidecar that has just started learns from them
-    which of its own alerts are inhibited.
-    """
+    misses_leader: bool = False
+    """Whether the leader's sidecar has stopped reporting. A new sidecar can't know that there was one."""
+    told: Rows[Told] = ()
+    """The open alerts of the reporting sidecar. The other sidecars give theirs the same labels."""
+    covering: Rows[tuple[Id, Name]] = ()
+    departed: Rows[Id] = ()
+    """The parts of ``told`` that sidecars of 0.10.0 read, and that their evidence files have."""
     outage_age: Age | None = None
     """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
     restart_time: Age | None = None
     """The reporter's ``cluster.restart_time``. 0: not set. None: not reported."""
     expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
     """The reporter's ``cluster.expected_voters``. 0: not set. None: not reported."""
-    departed: Rows[Id] = ()
-    """The ids in the label ``missing`` of the reporting sidecar's alert RaftQuorumAtRisk.
-
-    The field is filled only if at least one of these members is no longer a voter. Suppose that n2 fails, and
-    the cluster removes it. A sidecar that starts afterwards may not know n2, but must export the alert with
-    the same label. It takes the ids from this field. They stay listed even if new voters replace some of
-    these members.
-    """
     write_probe: WriteProbeState | None = None
     """The state of the reporting sidecar's write probe. None if the probe is off."""
     step_times: StepTimes | None = None

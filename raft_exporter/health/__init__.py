@@ -6,5 +6,5 @@ The input is the state of the members from ``cluster``. The views and the direct
 ``pipeline.py`` runs the folders in this order: inputs, history, voters, checks, problems, verdict, alerts.
 ``maintenance`` and ``absences`` decide which alerts are muted or delayed during a restart. ``advice`` uses
 the result to answer whether a restart is safe, and how to recover a lost quorum. ``alert_timers`` has the
-times that depend on Prometheus and Alertmanager.
+times in the life of an alert.
 """

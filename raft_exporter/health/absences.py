@@ -238,7 +238,7 @@ class Absences:
 
         ``problems`` are the firing problems that do not wait for a restart.
 
-        During an outage, the outage's page inhibits the alerts of these problems, so they send no
+        During an outage, the outage's page covers these problems, so they send no
         notification. Therefore, no further problem or member is recorded during an outage. The same applies
         if this sidecar may have started during an outage (a cold start).
         """

@@ -7,7 +7,7 @@ The sidecar calls :meth:`HealthChecks.update` with the cluster state. Each updat
 3. It counts the reports of all sidecars, including its own. The result is the verdict, which completes the
    entry in the record of writes.
 4. It adds mutes, waits and texts to the problems of the verdict. The result is the notices.
-5. It updates the series of ``raft_cluster_alert``, and records each problem in the ledger.
+5. It updates the list of the open alerts, and records each problem in the ledger.
 
 The views and the restart advice read the results from :class:`HealthChecks`.
 """
@@ -24,10 +24,12 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.absences import Absences
+from raft_exporter.health.alerts.alert_input import AlertInput
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.notifications import Notices, loss_by_isolation, notices_of
-from raft_exporter.health.alerts.prometheus_series import ExportedAlerts
+from raft_exporter.health.alerts.open_alerts import OpenAlerts
 from raft_exporter.health.alerts.repair import Repairs
+from raft_exporter.health.alerts.resolution import with_resolution
 from raft_exporter.health.alerts.status import HealthStatus, status_of
 from raft_exporter.health.alerts.witness import Witness, witness_of
 from raft_exporter.health.checks import BY_NAME, CHECKS
@@ -39,7 +41,7 @@ from raft_exporter.health.checks.members import (
     PEER_UNREACHABLE,
     REPLICATION_STALLED,
 )
-from raft_exporter.health.checks.needs import WORKING_CODE
+from raft_exporter.health.checks.needs import WORKING_CODE, has_lost_its_sidecar
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED, NODE_REMOVED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
@@ -71,6 +73,8 @@ from raft_exporter.health.voters.voter_input import VoterInput
 _NOTHING: Final = SidecarStatus()
 _DISSENT_AFTER: Final = 60.0
 """Seconds that the other sidecars get to confirm a problem that fires here. Then it counts as outvoted."""
+_JUST_SUSPECTED: Final = 20.0
+"""Seconds after its own suspicion of an outage in which a sidecar with few reports overrules no other one."""
 _JUST_CRITICAL: Final = 20.0
 """Seconds after the end of a critical problem in which the cluster does not count as healthy yet.
 
@@ -85,7 +89,7 @@ class HealthChecks:
     def __init__(self) -> None:
         self.findings = Findings()
         self.ledger = Ledger()
-        self.exported = ExportedAlerts()
+        self.exported = OpenAlerts()
         self.repairs = Repairs()
         self.maintenance = Maintenance()
         self.absences = Absences()
@@ -260,15 +264,16 @@ class HealthChecks:
 
     def witness(self, state: ClusterState, verdict: Verdict) -> Witness:
         """Return how well this sidecar can judge its cluster, as the value of ``raft_cluster_witness``."""
-        has_suspected = self.exported.has_suspected(verdict.vote.now)
+        suspicions = (each for each in self.exported.series.values() if each.is_of_lone_sidecar)
+        has_suspected = any(verdict.vote.now - each.fired_at < _JUST_SUSPECTED for each in suspicions)
         return witness_of(state, verdict, started=self.findings.has_started, has_suspected=has_suspected)
 
-    def ending(self, now: float) -> list[Problem]:
+    def ending(self) -> list[Problem]:
         """Return the problems that are solved, although their alerts still fire."""
         return [
             problem
             for key, problem in self.ledger.resolved.items()
-            if problem.notified_at is not None and self.exported.fires_until.get(key, NEVER) > now
+            if problem.notified_at is not None and key in self.exported.series
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
@@ -316,8 +321,7 @@ class HealthChecks:
             outage_is_named=any(problem.check.affects_writes for problem in self.ledger.fired.values()),
             other_outage_at=self.ledger.last_fired(_besides_unresponsive, now),
             outage_page_at=self.exported.outage_at,
-            has_page=self.exported.has_page,
-            doubts_writes=(WRITES_UNKNOWN.name, "") in self.findings.firing,
+            doubts_writes=(WRITES_UNKNOWN.name, "") in self.findings.firing.keys() & self.exported.series,
         )
 
     def _faults(self, voter_input: VoterInput) -> MemberFaults:
@@ -370,17 +374,10 @@ class HealthChecks:
         notices = self.notices(state, verdict, now)
         witness = self.witness(state, verdict)
         lost = self._loss_by_isolation(state, now)
-        departed = [received.assessment.departed for received in verdict.vote.recent.values()]
         self.exported.update(
-            notices,
-            witness,
-            lost,
-            now,
-            others=verdict.vote.inhibiting,
-            departed=departed,
-            writes=self.writes,
+            AlertInput.of(state, verdict, notices, witness=witness, lost=lost, writes=self.writes)
         )
-        self.exported.conclude(inputs, verdict)
+        self.exported.conclude(lambda series: with_resolution(series, inputs, verdict))
         self.repairs.update(verdict, self.ledger.resolved, now)
         if any(problem.pages for problem in (*notices.problems, *notices.suspected)):
             self._critical_at = now
@@ -390,10 +387,15 @@ class HealthChecks:
         # The problem of a disabled check is missing from the notifications, but the restart advice needs it.
         # So it is recorded in the ledger as muted. Such a problem has no texts, and so causes no event.
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
-        agreed |= {problem.key: problem for problem in notices.problems}
+        agreed |= {problem.key: self._with_alert(problem) for problem in notices.problems}
         pending = (*notices.pending, *notices.suspected)
         began, ended = self.ledger.enter([*agreed.values()], pending, _cut_off_by(state, verdict), now)
         return _with_texts(began), _with_texts(ended)
+
+    def _with_alert(self, problem: Problem) -> Problem:
+        """Return a problem with the time at which its own alert began, if it has one."""
+        series = self.exported.series.get(problem.key)
+        return replace(problem, notified_at=series.since) if series else problem
 
     def _is_quiet(self, state: ClusterState) -> bool:
         """Return whether no sidecar has a problem or had one lately, and the write probes show no outage."""
@@ -471,8 +473,8 @@ class HealthChecks:
             applies_nothing=applies_nothing(voter_input, self._trends),
             at_risk=tuple(at_risk.members) if at_risk else (),
             absences=self.absences.report(now),
-            inhibiting=self.exported.inhibiting(now),
-            departed=self.exported.departed(state),
+            misses_leader=has_lost_its_sidecar(state, voter_input.leader.id, now),
+            told=self.exported.told,
             outage_age=self.writes.outages.reported_age(now),
             restart_time=self.sidecar.restart_time,
             write_probe=self.sidecar.write_probe,
@@ -497,10 +499,12 @@ def _besides_unresponsive(problem: Problem) -> bool:
 def _can_judge_writes(state: ClusterState, verdict: Verdict) -> bool:
     """Return whether an unknown state of writes is a fact about the cluster, and not only about this host.
 
-    That is not so if this node is cut off or removed, or if it is down and no other sidecar reports.
+    That is not so if this node is cut off or removed, or if it is down and no other sidecar reports. Nor is
+    it so while this node's API answers late, as on a busy host.
     """
     is_down = state.own is not None and state.own.detected.state is State.OFFLINE
-    return not _cut_off_by(state, verdict) and not (is_down and len(verdict.vote.recent) == 1)
+    is_unheard = is_down and len(verdict.vote.recent) == 1
+    return not (_cut_off_by(state, verdict) or is_unheard or state.node.is_late)
 
 
 def _outage_starts(state: ClusterState, verdict: Verdict) -> Iterator[float]:

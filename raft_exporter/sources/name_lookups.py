@@ -17,9 +17,11 @@ from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import Any, Final, TypeAlias
 
+from raft_exporter.runtime.tasks import start_once
+
 AddressInfo: TypeAlias = tuple[int, int, int, str, tuple[Any, ...]]
 """One result of ``socket.getaddrinfo``."""
-_Lookup: TypeAlias = asyncio.Task[Sequence[AddressInfo]]
+_Lookup: TypeAlias = asyncio.Task[Sequence[AddressInfo] | OSError | UnicodeError]
 
 _NO_ANSWER: Final = frozenset({socket.EAI_AGAIN, socket.EAI_FAIL})
 """The errors of a name server that is silent, or that reports a failure. They say nothing about the name."""
@@ -86,7 +88,9 @@ class NameLookups:
             return kept
         if not lookup.done():
             raise socket.gaierror(socket.EAI_AGAIN, f"{host!r} was not found in time")
-        return _with_port(lookup.result(), port)
+        if isinstance(result := lookup.result(), Exception):
+            raise result
+        return _with_port(result, port)
 
     async def _ask(self, names: Iterable[str], patience: float) -> list[_Lookup]:
         """Start a lookup for each name, and return these lookups after ``patience`` seconds at the latest."""
@@ -97,8 +101,7 @@ class NameLookups:
         return list(lookups)
 
     def _start(self, name: str) -> _Lookup:
-        loop = asyncio.get_running_loop()
-        lookup: _Lookup = loop.create_task(loop.getaddrinfo(name, None, type=socket.SOCK_STREAM))
+        lookup: _Lookup = start_once("lookup", _look_up(name))
         self._running[lookup] = name
         lookup.add_done_callback(partial(self._record, name))
         return lookup
@@ -106,17 +109,25 @@ class NameLookups:
     def _record(self, name: str, lookup: _Lookup) -> None:
         """Record the result of a lookup, even if it is late."""
         del self._running[lookup]
-        if lookup.cancelled():
+        if lookup.cancelled() or lookup.exception():
             return
-        error = lookup.exception()
-        if error is None:
-            self._last[name] = lookup.result()
+        result = lookup.result()
+        if not isinstance(result, Exception):
+            self._last[name] = result
             self._unanswered.discard(name)
-        elif isinstance(error, socket.gaierror) and error.errno in _NO_ANSWER:
+        elif isinstance(result, socket.gaierror) and result.errno in _NO_ANSWER:
             self._unanswered.add(name)
-        elif isinstance(error, socket.gaierror):
+        elif isinstance(result, socket.gaierror):
             self._last.pop(name, None)
             self._unanswered.discard(name)
+
+
+async def _look_up(name: str) -> Sequence[AddressInfo] | OSError | UnicodeError:
+    """Return the addresses of a name, or why there are none. An exception of a task would count as a bug."""
+    try:
+        return await asyncio.get_running_loop().getaddrinfo(name, None, type=socket.SOCK_STREAM)
+    except (OSError, UnicodeError) as error:
+        return error
 
 
 def _numeric(host: str, port: int) -> Sequence[AddressInfo]:

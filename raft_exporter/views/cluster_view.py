@@ -29,8 +29,8 @@ from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.consequences import is_form, main_problem
 from raft_exporter.health.problems.folds import folds_of, repetitions
-from raft_exporter.health.problems.inhibition import is_form, main_problem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
@@ -512,13 +512,15 @@ def _health_view(
                 problem.check.name,
                 state.name_of(problem.peer) if problem.peer in state.members else problem.name,
             ),
-            ends_in_seconds=health.exported.fires_until[problem.key] - now,
+            ends_in_seconds=health.exported.series[problem.key].ends_at
+            + problem.check.delivery.keep_firing
+            - now,
             incident="",
             title="",
             text="",
             notifies_in_seconds=0.0,
         )
-        for problem in health.ending(now)
+        for problem in health.ending()
         # While writes still fail, or may, do not show an earlier problem of the same outage as solved.
         if not (may_still_fail and problem.check.affects_writes)
     )

@@ -1,8 +1,6 @@
-"""Works out which problems in an incident report should have notified a person, and when.
+"""Lists the alerts that the sidecars have opened in the time of an incident report.
 
-The event log says when each problem began to alert. But Alertmanager inhibits many of these alerts, and waits
-before it sends a ticket. The sidecars can't know what was really delivered, so this module applies the
-inhibit rules and waits of the example configuration.
+The event log says when each problem got its own alert. The sidecars can't know what was really delivered.
 """
 
 from __future__ import annotations
@@ -10,24 +8,16 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from operator import attrgetter
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
-from raft_exporter.health.alert_timers import GROUP_WAIT, OUTAGE_HELD
+from raft_exporter.health.alert_timers import HELD
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
-from raft_exporter.health.history.write_periods import Span, union, without
-from raft_exporter.health.problems.inhibition import is_inhibited
-from raft_exporter.views.periods import Period, overlapping, pause_at
-
-_SAME_SCRAPE: Final = 5.0
-"""Seconds within which two alerts are assumed to reach Alertmanager together.
-
-So if alert A begins up to this long before alert B, and B inhibits A, then A counts as inhibited from its
-start.
-"""
+from raft_exporter.health.history.write_periods import Span
+from raft_exporter.views.periods import Period, pause_at
 
 
 class DueAlert(NamedTuple):
@@ -43,7 +33,7 @@ class DueAlert(NamedTuple):
 
     @property
     def key(self) -> Key:
-        """The check and the member of the alert, for a look-up in the table of inhibitions."""
+        """The check and the member of the alert."""
         return self.check.name, "" if self.check is QUORUM_LOST else self.problems[0].raised.peer or ""
 
     @property
@@ -52,39 +42,29 @@ class DueAlert(NamedTuple):
         return self.check.severity is Severity.CRITICAL
 
 
-def due_alerts(problems: Sequence[Period], pauses: Sequence[Span], until: float) -> list[DueAlert]:
-    """Return the alerts that should have notified, because no other alert inhibited them, oldest first.
+def due_alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> list[DueAlert]:
+    """Return the alerts of these problems, oldest first.
 
-    ``pauses`` are the times in which no sidecar saw a working leader, and the report ends at ``until``.
+    ``pauses`` are the times in which no sidecar saw a working leader.
     """
-    by_key = _joined(_alerts(problems, pauses))
-    due = []
-    for key, alerts in by_key.items():
-        inhibiting = (each for other, same in by_key.items() if is_inhibited(key, other) for each in same)
-        inhibited = union((each.at - _SAME_SCRAPE, each.end + OUTAGE_HELD) for each in inhibiting)
-        for alert in alerts:
-            near = overlapping(inhibited, alert.at, alert.end + 1)
-            free = without([(alert.at, max(alert.end, alert.at + 1))], near)
-            sent = (start for start, end in free if alert.pages or end - start >= GROUP_WAIT or end >= until)
-            if (at := next(sent, None)) is not None:
-                due.append(alert._replace(at=at))
-    return sorted(due, key=attrgetter("at"))
+    joined = _joined(_alerts(problems, pauses)).values()
+    return sorted((alert for alerts in joined for alert in alerts), key=attrgetter("at"))
 
 
 def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueAlert]:
-    """Yield an alert for each problem that has alerted, before any inhibition.
+    """Yield an alert for each problem that has alerted.
 
     The isolation of a node counts as RaftQuorumLost if no sidecar saw a leader, because Prometheus then pages
-    with that alert. RaftWritesUnknown has the same condition: a sidecar only suspects it, so the event log
-    does not say that it has alerted.
+    with that alert. RaftWritesUnknown has the same condition. A sidecar only suspects these two, so the event
+    log does not say when they have alerted.
     """
     for period in problems:
         check = BY_NAME.get(period.raised.check or "")
-        is_in_pause = bool(pause_at(pauses, period.raised.at))
-        alerted = period.raised.at if check is WRITES_UNKNOWN and is_in_pause else period.alerted
+        is_suspicion = check in (WRITES_UNKNOWN, NODE_ISOLATED) and bool(pause_at(pauses, period.raised.at))
+        alerted = period.raised.at if is_suspicion else period.alerted
         if check is None or alerted is None:
             continue
-        if check is NODE_ISOLATED and is_in_pause:
+        if check is NODE_ISOLATED and is_suspicion:
             check = QUORUM_LOST
         yield DueAlert(check, alerted, period.span[1], (period,))
 
@@ -94,7 +74,7 @@ def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
     found: dict[Key, list[DueAlert]] = defaultdict(list)
     for alert in sorted(alerts, key=attrgetter("at")):
         same = found[alert.key]
-        if same and alert.at <= same[-1].end + OUTAGE_HELD:
+        if same and alert.at <= same[-1].end + HELD:
             last = same[-1]
             same[-1] = last._replace(end=max(last.end, alert.end), problems=last.problems + alert.problems)
         else:

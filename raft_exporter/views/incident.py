@@ -61,8 +61,8 @@ _LONGEST: Final = 3
 _ABSENCES: Final = {PEER_OFFLINE.name, QUORUM_AT_RISK.name}
 """The checks that only follow from a member's absence, as during each reboot."""
 _NOT_DUE: Final = (
-    'For a row that begins with "problem", the sidecars recorded no alert, or it ended early, or another '
-    "alert inhibited it."
+    'For a row that begins with "problem", the sidecars opened no alert: it ended early, or another '
+    "alert covered it."
 )
 
 _MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
@@ -102,7 +102,7 @@ def report(
     pauses = [span for span in union([*found.blocked, *found.unknown]) if span[0] > first_record]
     recent = [_dated(period, pauses) for own in periods.values() for period in own if period.span[1] >= since]
     problems = merged(recent)
-    alerts = due_alerts(problems, pauses, until)
+    alerts = due_alerts(problems, pauses)
     notified = {id(period) for alert in alerts for period in alert.problems}
     silent = _unexplained([period for period in problems if id(period) not in notified], moments)
     conclusions = [

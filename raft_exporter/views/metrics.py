@@ -182,20 +182,20 @@ NODE_THREAD_SATURATION: Final = Metric(
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
-    "The weight of each problem that notifies. The whole part is raft_cluster_witness of this sidecar, 4 if "
+    "The weight of each open alert. The whole part is raft_cluster_witness of this sidecar, 4 if "
     "the problem needs no vote, or 0 if the sidecar is outvoted. The tenths rank the texts. "
-    "After a problem that has notified, it stays for 20 s to two minutes, "
+    "After the end of its problem, it stays for a minute, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
     "any version, except for the step of a problem that has ended, and 'All voters work.' at the end of "
     "a resolution. For quorum_at_risk, raft_missing has the ids of the missing voters. "
     "raft_url is this sidecar, or another one while this node is down. "
     "After the end of the problem, raft_resolution says what is true now. "
-    "raft_part_of is the check that stands for the same incident, if that is another one.",
+    "raft_worsened is true if the alert follows one of the same check that had a milder effect.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
         *("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution"),
-        *("raft_missing", "raft_part_of", "raft_url"),
+        *("raft_missing", "raft_worsened", "raft_url"),
     ),
 )
 WITNESS: Final = Metric(
@@ -210,9 +210,9 @@ WITNESS: Final = Metric(
 PEER: Final = Metric(
     "raft_cluster_peer",
     _G,
-    "1 for each member, or 0 if an override at any sidecar mutes it, or while it is within "
-    "cluster.restart_time or has just returned. raft_override is the state of its override at this "
-    "sidecar.",
+    "1 for each member. 0 if an override at any sidecar mutes it. -1 if its server is away or has just "
+    "returned, or if this sidecar is alone: a failed scrape of its sidecar then opens no ticket. "
+    "raft_override is the state of its override at this sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
 LEADER_TERM: Final = Metric(

@@ -11,7 +11,7 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
+from raft_exporter.health.alerts.series import LABEL_LENGTH, AlertSeries
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
@@ -87,6 +87,11 @@ def missing_label(problem: Problem) -> str:
     and a new notification is sent.
     """
     return short(",".join(problem.missing_ids))
+
+
+def worsened_label(series: AlertSeries) -> str:
+    """Return the value of the label that tells a page from the earlier one, whose effect was milder."""
+    return "true" if series.told.worsened else ""
 
 
 def short(text: str) -> str:

@@ -1,6 +1,6 @@
 """The metrics that the alert rules read, above all ``raft_cluster_alert`` and ``raft_cluster_witness``.
 
-``health/alerts/prometheus_series.py`` decides which alert series exist. This module adds their labels.
+``health/alerts/open_alerts.py`` decides which alert series exist. This module adds their labels.
 """
 
 from __future__ import annotations
@@ -8,20 +8,26 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Callable, Iterator
 from functools import lru_cache
+from typing import Final
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH, AlertSeries
+from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.alerts.weight import OUTVOTED
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
+from raft_exporter.health.checks.members import PEER_FLAPPING, PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems.inhibition import main_problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
-from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing_label, short
+from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing_label, short, worsened_label
 from raft_exporter.views.text_format import Family, Sample
+
+_MAY_SILENCE_SIDECAR: Final = {PEER_OFFLINE, PEER_STALLED, PEER_FLAPPING, REPLICATION_STALLED}
+"""The checks about a member whose fault can also stop its sidecar, as when the whole host is down."""
+_WATCHED, _MUTED, _AWAY = 1, 0, -1
+"""The values of ``raft_cluster_peer``."""
 
 
 class VerdictMetrics:
@@ -43,9 +49,11 @@ class VerdictMetrics:
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
         waiting = self._health.absences.waiting(now)
-        muted = {*state.muted(now), *waiting, *self._health.absences.returned}
+        values = dict.fromkeys(present if witness is Witness.ALONE else self._away(now), _AWAY)
+        values |= dict.fromkeys(state.muted(now), _MUTED)
         peers: list[Sample] = [
-            ((peer, short(state.name_of(peer)), self._override(peer)), peer not in muted) for peer in present
+            ((peer, short(state.name_of(peer)), self._override(peer)), values.get(peer, _WATCHED))
+            for peer in present
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
@@ -57,7 +65,7 @@ class VerdictMetrics:
         # new series starts. Add the label before ``added_to`` looks for ended series, so that the series with
         # the old URL gets a final 0.
         link = self._better_url()
-        alerts = (((*labels, link), value) for labels, value in self._alerts(verdict, witness, now))
+        alerts = (((*labels, link), value) for labels, value in self._alerts(witness, now))
         with_zeros = self._ended_alerts.added_to(alerts, now)
         yield metrics.ALERT, [((*labels, other or url), value) for (*labels, other), value in with_zeros]
         for metric, samples in (
@@ -74,6 +82,16 @@ class VerdictMetrics:
         yield metrics.REPAIR, [((), int(repair))] if repair else []
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield metrics.ALONE, self._alone(now)
+
+    def _away(self, now: float) -> Iterator[str]:
+        """Yield the members whose silent sidecar needs no ticket of its own, because their server is away.
+
+        The server may be restarting, or has a problem that notifies. A sidecar that is alone can't tell, and
+        leaves that ticket to the others.
+        """
+        health = self._health
+        yield from (*health.absences.waiting(now), *health.absences.returned)
+        yield from (each.peer for each in health.ledger.open.values() if each.check in _MAY_SILENCE_SIDECAR)
 
     def _may_end_alone(self, check: HealthCheck) -> bool:
         """Return whether a sidecar that can't judge the cluster may export a 0 ("solved") for this check.
@@ -104,7 +122,7 @@ class VerdictMetrics:
             is_alone = bool(cluster_id and self._health.sidecar.refused_token)
         return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
-    def _alerts(self, verdict: Verdict, witness: Witness, now: float) -> Iterator[Sample]:
+    def _alerts(self, witness: Witness, now: float) -> Iterator[Sample]:
         """Yield the samples of ``raft_cluster_alert``, without the label that has the sidecar's URL.
 
         The alerts come first, and then this sidecar's problems that the other sidecars do not confirm.
@@ -113,13 +131,10 @@ class VerdictMetrics:
         titles = self._titles.of({key: series.problem.title for key, series in exported.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in exported.items()}, now)
         resolutions = self._resolutions.of({key: each.resolution for key, each in exported.items()}, now)
-        missing = verdict.missing.union(*(series.problem.missing_ids for series in exported.values()))
         for key, series in exported.items():
             problem = series.problem
-            wholes = [other for other, each in exported.items() if _can_stand_for(each, series)]
-            main = main_problem(key, wholes, missing)
             words = titles[key], texts[key], *_in_two_labels(problem.step), resolutions[key]
-            incident = missing_label(problem), "" if main == key else main[0]
+            incident = missing_label(problem), worsened_label(series)
             about = _about(problem.check, problem.peer_label, short(problem.name))
             yield (*about, *words, *incident), series.weight.value
         for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
@@ -129,19 +144,6 @@ class VerdictMetrics:
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
         return override.state if override else ""
-
-
-def _can_stand_for(whole: AlertSeries, part: AlertSeries) -> bool:
-    """Return whether the alert ``whole`` may be the main alert of the incident that includes ``part``.
-
-    The label ``raft_part_of`` of ``part`` names that main alert. ``whole`` is ruled out in three cases:
-
-    - Its problem has ended, while the problem of ``part`` goes on.
-    - It is only a suspicion, which other sidecars can overrule, while ``part`` is proven.
-    - It is ``writes_unknown``.
-    """
-    is_weaker = (whole.is_suspicion and not part.is_suspicion) or whole.problem.check.meaning.doubts_writes
-    return not is_weaker and (part.has_ended or not whole.has_ended)
 
 
 @lru_cache

@@ -28,7 +28,8 @@ import aiohttp
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.alerts.prometheus_series import AlertSeries, ExportedAlerts
+from raft_exporter.health.alerts.open_alerts import OpenAlerts
+from raft_exporter.health.alerts.series import AlertSeries, is_sent_directly
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
@@ -38,7 +39,7 @@ from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile, without_query
 from raft_exporter.sources.tls import tls_context
 from raft_exporter.views.discovery import RUNBOOK_PATH
-from raft_exporter.views.problem_labels import missing_label, short
+from raft_exporter.views.problem_labels import missing_label, short, worsened_label
 
 _log = logging.getLogger(__name__)
 
@@ -100,10 +101,11 @@ class Origin(NamedTuple):
 
 
 def alerts_of(
-    exported: ExportedAlerts, state: ClusterState, origin: Origin, now: float, wall: float
+    exported: OpenAlerts, state: ClusterState, origin: Origin, now: float, wall: float
 ) -> list[dict[str, Any]]:
     """Return this sidecar's alerts at the time ``now``, in the format of Alertmanager's API."""
-    return [alert(series, origin, now, wall) for series in exported.for_alertmanager(state)]
+    own = (series for series in exported.series.values() if is_sent_directly(series, state))
+    return [alert(series, origin, now, wall) for series in own]
 
 
 def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[str, Any]:
@@ -121,11 +123,14 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
         "name": short(problem.name),
         "peer": problem.peer_label,
         "severity": check.severity,
+        "worsened": worsened_label(series),
     }
     # An alert usually keeps firing for a while after its problem has ended (``held``). The alert of a mere
     # suspicion does not. The suspicion may be false, and its alert would then inhibit real alerts from
     # sidecars that do not know of it.
-    held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.delivery.keep_firing
+    held = (
+        0.0 if series.is_of_lone_sidecar else max(series.held_until - now, 0.0) + check.delivery.keep_firing
+    )
     left = held + _MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
     return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)

@@ -14,7 +14,7 @@ from aiohttp import web
 from aiohttp.typedefs import Handler
 
 from raft_exporter.config.urls import parse_sidecar_url
-from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
+from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event

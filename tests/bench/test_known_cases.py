@@ -142,6 +142,12 @@ KNOWN = {
     980249: [Invariant.WRONG_START],
     980318: [Invariant.WRONG_START],
     1060274: [Invariant.WRONG_START],
+    # Without the leader's sidecar, only commits show that writes work, and a hung server sees none.
+    660886: [Invariant.DISAGREEMENT] * 2,
+    # A suspicion covers no proven page, so the page about a risk comes beside it.
+    1030035: [Invariant.SECOND_NOTIFICATION],
+    # A sidecar that was paused keeps RaftQuorumLost open, which inhibits that page until after the repair.
+    970124: [Invariant.UNTRUE_MESSAGE, Invariant.LATE_NOTIFICATION],
 }
 """These wrong messages need three faults or more. docs/development/measurements.md lists them."""
 

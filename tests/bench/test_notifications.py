@@ -31,7 +31,7 @@ def opened(history, label):
             [("peer_offline", "n3", 20, 125), ("token_refused", "n3", 60, 125)],
             [Invariant.SECOND_NOTIFICATION],
         ),
-        "late": (120, [("peer_offline", "n3", 115, 180)], [Invariant.LATE_NOTIFICATION]),
+        "late": (120, [("peer_offline", "n3", 145, 180)], [Invariant.LATE_NOTIFICATION]),
         "endless": (120, [("peer_offline", "n3", 60, 300)], [Invariant.ENDLESS]),
     },
 )
@@ -56,7 +56,7 @@ def test_a_network_fault_in_a_cluster_of_five_opens_one_ticket(kind, nodes, tick
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("settings", "sent"), [([RESTART_TIME], []), ([], ["n2", "n3"])])
+@pytest.mark.parametrize(("settings", "sent"), [([RESTART_TIME], []), ([], ["n2"])])
 def test_only_the_restart_time_makes_reboots_silent(settings, sent):
     reboots = [Fault(FaultKind.POWER_OFF, ("n2",), (20, 48)), Fault(FaultKind.POWER_OFF, ("n3",), (60, 88))]
     world, history = run(1, [THREE, *settings, *reboots], until=110)

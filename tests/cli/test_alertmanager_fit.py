@@ -6,7 +6,6 @@ import pytest
 import yaml
 
 from lab.alertmanager_example import SETTINGS
-from lab.monitoring import MINIMAL_ROUTES
 from lab.programs import find
 from raft_exporter.cli.alert_path.fit import LoadedRules, misfits, ticket_receivers
 from raft_exporter.cli.alert_path.routing import parse_routing
@@ -14,12 +13,12 @@ from tests.rules.rulebook import ALERTS
 
 TEST = {"alertname": "RaftTestAlert", "severity": "critical", "cluster": "orders", "peer": "n1", "team": "db"}
 LABELS = {name: rule.source["labels"] for name, rule in ALERTS.items()}
-MINIMAL = yaml.safe_load(MINIMAL_ROUTES.read_text())
-RIGHT = ["cluster", "alertname", "missing"]
+MINIMAL = SETTINGS | {"inhibit_rules": []}
+RIGHT = ["cluster", "alertname", "missing", "worsened"]
 
 
-def warnings(config, *, need_inhibition=False, labels=LABELS):
-    rules = LoadedRules(labels, {"cluster", "namespace"}, need_inhibition)
+def warnings(config, *, labels=LABELS):
+    rules = LoadedRules(labels, {"cluster", "namespace"})
     return misfits(parse_routing(yaml.safe_dump(config)), rules, TEST)
 
 
@@ -27,17 +26,32 @@ def routed(**route):
     return MINIMAL | {"route": {"receiver": "pager", "group_by": RIGHT} | route}
 
 
-@pytest.mark.parametrize(("config", "need"), [(SETTINGS, True), (SETTINGS, False), (MINIMAL, False)])
-def test_the_examples_fit_their_rules(config, need):
-    assert warnings(config, need_inhibition=need) == []
+@pytest.mark.parametrize("config", [SETTINGS, MINIMAL])
+def test_the_example_fits_with_and_without_its_inhibit_rules(config):
+    assert warnings(config) == []
+
+
+def test_an_inhibit_rule_of_0_10_is_named_only_beside_later_alert_rules():
+    rule = {"source_match": {"alertname": "RaftQuorumLost"}, "target_match": {"alertname": "RaftNoReporters"}}
+    config = MINIMAL | {"inhibit_rules": [rule]}
+    (found,) = warnings(config)
+    assert "can hide a page, such as RaftNoReporters. Replace them" in found
+    earlier = {name: {"severity": labels["severity"]} for name, labels in LABELS.items()}
+    assert warnings(config, labels=earlier) == []
 
 
 @pytest.mark.parametrize(
     ("group_by", "what", "labels"),
     [
-        (["namespace"], "an outage", "alertname, cluster, missing"),
-        (["alertname", "missing"], "an outage", "cluster"),
-        (["alertname", "cluster"], "the page about another missing voter", "missing"),
+        (["namespace"], "an outage", "alertname, cluster, missing, worsened"),
+        (["alertname", "missing", "worsened"], "an outage", "cluster"),
+        (["alertname", "cluster", "worsened"], "the page about another missing voter", "missing"),
+        (["alertname", "cluster", "missing"], "the page about a graver effect", "worsened"),
+        (
+            ["alertname", "cluster"],
+            "the page about another missing voter or a graver effect",
+            "missing, worsened",
+        ),
     ],
 )
 def test_the_labels_that_group_by_lacks_are_named(group_by, what, labels):
@@ -96,33 +110,6 @@ def test_a_route_that_the_test_alert_does_not_take_counts_if_it_notifies(receive
     assert [each.startswith("an outage can wait up to 2m") for each in found] == [True] * count
 
 
-@pytest.mark.parametrize(
-    ("wait", "count"), [("0s", 1), ("500ms", 1), ("29s", 1), ("30s", 0), ("1m", 0), ("1m5s", 0)]
-)
-def test_without_inhibition_tickets_must_wait_30_seconds(wait, count):
-    found = warnings(routed(group_wait=wait))
-    assert [f"tickets wait only {wait}" in each for each in found] == [True] * count
-
-
-def test_missing_inhibit_rules_are_named_with_both_remedies():
-    others = [each for each in SETTINGS["inhibit_rules"] if "TwoClusters" not in str(each["source_matchers"])]
-    (found,) = warnings(SETTINGS | {"inhibit_rules": others}, need_inhibition=True)
-    assert "such as RaftTwoClusters for Raft" in found
-    assert "Copy inhibit_rules" in found
-    assert "--without-inhibition" in found
-
-
-@pytest.mark.parametrize(
-    ("change", "count"),
-    [({}, 0), ({"equal": ["alertname"]}, 1), ({"source_match": {}, "target_match_re": {}}, 1)],
-)
-def test_any_inhibit_rule_with_the_same_effect_on_the_loaded_alerts_fits(change, count):
-    rule = {"source_match": {"severity": "critical"}, "target_match_re": {"severity": "warning|info"}}
-    labels = {name: LABELS[name] for name in ("RaftQuorumLost", "RaftPeerOffline")}
-    config = MINIMAL | {"inhibit_rules": [rule | {"equal": ["cluster"]} | change]}
-    assert len(warnings(config, need_inhibition=True, labels=labels)) == count
-
-
 def test_tickets_without_a_route_are_named():
     (found,) = warnings(
         routed(receiver="none", routes=[{"match": {"severity": "critical"}, "receiver": "pager"}])
@@ -131,7 +118,7 @@ def test_tickets_without_a_route_are_named():
 
 
 def test_the_example_sends_tickets_to_their_receiver():
-    rules = LoadedRules(LABELS, {"cluster"}, need_inhibition=True)
+    rules = LoadedRules(LABELS, {"cluster"})
     assert ticket_receivers(parse_routing(yaml.safe_dump(SETTINGS)), rules, TEST) == {"ticket"}
 
 

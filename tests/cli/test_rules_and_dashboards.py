@@ -59,14 +59,21 @@ def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_res
     groups = yaml.safe_load(printed("rules", "--for", "victoriametrics"))["groups"]
     for rule in (rule for group in groups for rule in group["rules"]):
         assert "keep_firing_for" not in rule
-        if "raft_url" in rulebook.ALERTS[rule["alert"]].source["labels"]:
+        if "alert" in rule and "raft_url" in rulebook.ALERTS[rule["alert"]].source["labels"]:
             assert rule["expr"].startswith(
                 "max without (raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url)"
             )
 
 
-def test_alerts_only_is_accepted_and_has_no_effect():
-    assert printed("rules", "--alerts-only") == RULES
+def test_alerts_only_leaves_out_the_recording_rules():
+    groups = yaml.safe_load(printed("rules", "--alerts-only"))["groups"]
+    alerts = [rule.source for rule in rulebook.ALERTS.values()]
+    assert [rule for group in groups for rule in group["rules"]] == alerts
+    assert len(alerts) == len(rulebook.RULES) - 2
+
+
+def test_without_inhibition_is_accepted_and_has_no_effect():
+    assert printed("rules", "--without-inhibition") == RULES
 
 
 @pytest.mark.parametrize("name", ["raft.rules.yml", "raft.earlier.yml"])
@@ -211,7 +218,9 @@ def check_site(expression):
     parsed = promql_parser.parse(expression)
     for selector in rulebook.selectors(parsed):
         matchers = {(each.name, each.value) for each in selector.matchers.matchers}
-        assert ({("job", "a"), ("team", "b|c")} <= matchers) is (selector.name != "ALERTS")
+        is_scraped = selector.name not in {"ALERTS", *rulebook.RECORDED}
+        assert ({("job", "a"), ("team", "b|c")} <= matchers) is is_scraped
+        assert ("rule_set" in dict(matchers)) is (selector.name in rulebook.RECORDED)
     expression = re.sub(r'"[A-Z]\w+ [^"]*\."|# .*', "", expression)  # these are sentences
     assert not re.search(r"(?<![\w$])cluster(?![\w:])", expression)
     assert "(raft_name, namespace" not in expression

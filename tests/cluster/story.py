@@ -25,6 +25,7 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.alerts.series import is_sent_directly
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
@@ -110,7 +111,7 @@ class Story:
         verdict = self.health.verdict(self.table, self.now)
         notices = self.health.notices(self.table, verdict, self.now)
         status = self.health.status(self.table, verdict, notices, self.now)
-        direct = self.health.exported.for_alertmanager(self.table)
+        direct = (each for each in self.health.exported.series.values() if is_sent_directly(each, self.table))
         return SimpleNamespace(
             **asdict(verdict)
             | asdict(notices)

@@ -169,8 +169,7 @@ def test_the_resources_are_those_of_kustomize(resources):
 
 @pytest.mark.lab
 @pytest.mark.parametrize("kept", [[], ["cluster", "namespace"]])
-@pytest.mark.parametrize("form", [[], ["--without-inhibition"]])
-def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
+def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
     selector = r'job=~"a|b\\.c", note!="$1 # <&> \" (cluster, namespace, up"'
     site = {
         "clusterLabel": "raft_cluster",
@@ -183,8 +182,8 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
     options = ["--format=kubernetes", "--cluster-label=raft_cluster", f"--selector={selector}"]
     options += [f"--runbook-url={site['runbookUrl']}", *(f"--keep-label={each}" for each in kept or [""])]
     labels = [f"--alert-label={name}={value}" for name, value in site["alertLabels"].items()]
-    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels, *form)
-    found = rendered(helm, {"site": site, "prometheusRule": {"withoutInhibition": bool(form)}})
+    rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels)
+    found = rendered(helm, {"site": site})
     assert of_kind(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)["spec"]
     maps = yaml.load_all(printed("dashboards", *options), yaml.CSafeLoader)
     in_chart = {name: text for each in found for name, text in each.get("data", {}).items()}
@@ -195,8 +194,11 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept, form):
 
 @pytest.mark.lab
 @pytest.mark.parametrize("value", [True, False])
-def test_alerts_only_is_accepted_and_has_no_effect(helm, resources, value):
-    assert rendered(helm, {"prometheusRule": {"alertsOnly": value}}) == resources
+@pytest.mark.parametrize("name", ["alertsOnly", "withoutInhibition"])
+def test_the_values_for_other_forms_of_the_rules_are_accepted_and_have_no_effect(
+    helm, resources, name, value
+):
+    assert rendered(helm, {"prometheusRule": {name: value}}) == resources
 
 
 @pytest.mark.lab

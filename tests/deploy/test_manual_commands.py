@@ -96,10 +96,10 @@ def test_the_chart_gets_the_job_and_the_rules_of_the_guide(sh):
     assert {each["metadata"]["labels"]["release"] for each in (monitor, rules)} == {"kube-prometheus-stack"}
 
 
-def test_the_rules_for_a_new_user_record_nothing(sh, tmp_path):
+def test_the_rules_for_a_new_user_include_the_recording_rules(sh, tmp_path):
     output = sh(block("alerting", "--format kubernetes").replace("/etc/prometheus/", ""))
     assert [each.name for each in (tmp_path / "raft").iterdir()] == ["raft.alerts.yml"]
-    assert ("kind: PrometheusRule" in output, "record:" in output) == (True, False)
+    assert ("kind: PrometheusRule" in output, "record:" in output) == (True, True)
 
 
 @pytest.mark.lab

@@ -7,10 +7,8 @@ from raft_exporter.health import alert_timers
 
 SPEED = 9.0
 """The default divisor for the durations in the rules and the Alertmanager configuration."""
-_SHORTENED = (
-    *("HELD", "OUTAGE_HELD", "MUTED_HELD", "SHORTEST_OUTAGE_ALERT"),
-    *("WAIT_FOR_DETAILS", "GROUP_WAIT", "EXPORTER_DOWN_EVALUATION", "RESOLVED_WITHIN"),
-)
+_SHORTENED = ("HELD", "SLOWEST_SCRAPE", "WAIT_FOR_DETAILS")
+"""The waits for a page stay, because the nodes and the checks are not faster."""
 
 if __name__ == "__main__":
     member.FLAPPING_SECONDS /= SPEED

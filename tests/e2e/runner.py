@@ -62,7 +62,7 @@ class ScenarioRun:
         )
 
     def until_firing(self, *alerts: str) -> None:
-        """Wait until these alerts fire in Prometheus, even if Alertmanager inhibits them."""
+        """Wait until these alerts fire in Prometheus."""
         labels = f'alertstate="firing", cluster="{self.name}"'
 
         def firing() -> bool:

@@ -30,7 +30,7 @@ def frozen_leader(run):
     victim.freeze()
     expected = {AT_RISK}
     run.until_received(*expected)
-    run.until_firing("RaftPeerOffline")
+    run.until_state("offline", victim, by=[each for each in run.cluster.nodes if each != victim.id])
     victim.thaw()
     run.until_resolved()
     return expected
@@ -75,7 +75,6 @@ def crash_loop(run):
         pace.wait(_UP)
     expected = {AT_RISK}
     run.until_received(*expected)
-    run.until_firing("RaftPeerFlapping")
     run.until_resolved()
     return expected
 
@@ -86,7 +85,6 @@ def override_during_a_fault(run):
     victim.kill()
     expected = {AT_RISK}
     run.until_received(*expected)
-    run.until_firing("RaftPeerOffline")
     client = run.cluster.sidecars[run.cluster.leader().id].client
     client.set_override(victim.id, "ignore", 3600.0, "eve", "disk swap")
     run.until_resolved()

@@ -23,10 +23,13 @@ def test_an_isolated_minority_with_the_leader_raises_each_expected_alert_once(cl
     expected = {ReceivedAlert("pager", "RaftQuorumAtRisk")}
     cluster.partition(minority)
     until("all alerts received", lambda: cluster.alert_log.all_received(list(expected)), TIMEOUT)
-    tickets = 'ALERTS{alertname=~"RaftPeerOffline|RaftNodeIsolated", alertstate="firing"}'
+    isolated = 'raft_health_check{check="node_isolated"} == 1'
     until(
-        "both tickets fire for both hosts",
-        lambda: len(cluster.on_monitoring_host(cluster.monitoring.query, tickets)) == 4,
+        "both sidecars report the isolation",
+        lambda: (
+            len(cluster.on_monitoring_host(cluster.monitoring.query, f"count by (instance) ({isolated})"))
+            >= 2
+        ),
         TIMEOUT,
     )
     assert cluster.failing_rules() == []

@@ -18,7 +18,7 @@ def prometheus_restarts(run):
     expected = {AT_RISK}
     run.until_received(*expected)
     run.monitoring.restart_prometheus()
-    run.until_firing(AT_RISK.alert, "RaftPeerOffline")
+    run.until_firing(AT_RISK.alert)
     victim.start()
     run.until_resolved()
     return expected

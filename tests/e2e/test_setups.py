@@ -152,7 +152,7 @@ def site(alerting_parts, tmp_path_factory, pytestconfig):
         site.until_found("count(group by (cluster, namespace) (raft_cluster_witness == 4)) == 6")
         site.until_found('raft_cluster_leader_term{cluster="labelled", raft_peer=~"n."} > 0')
         site.cluster.nodes["n2"].kill()
-        _, alert = site.until_notified("RaftPeerOffline", "labelled")
+        _, alert = site.until_notified("RaftQuorumAtRisk", "labelled")
         if is_slow:
             assert site.monitoring.intervals() == {60}
             assert alert.labels.items() >= ADDED_LABEL.items()
@@ -167,18 +167,19 @@ def site(alerting_parts, tmp_path_factory, pytestconfig):
 
 
 def test_the_target_labels_name_and_role_change_no_alert(site):
-    _, alert = site.until_notified("RaftPeerOffline", "labelled")
-    assert (alert.labels["peer"], alert.labels["name"]) == ("n2", "n2")
+    _, alert = site.until_notified("RaftQuorumAtRisk", "labelled")
+    assert alert.labels["missing"] == "n2"
+    assert alert.labels.keys().isdisjoint({"peer", "name"})
     assert "host-" not in str(alert)
     assert "peer" not in site.until_notified("RaftQuorumLost", "labelled")[1].labels
 
 
 def test_a_notification_has_names_cause_first_step_address_and_links_that_work(site):
-    texts = site.until_notified("RaftPeerOffline", "labelled")[1].annotations
-    assert texts["summary"].startswith("west/labelled: n2 is down.")
+    texts = site.until_notified("RaftQuorumAtRisk", "labelled")[1].annotations
+    assert texts["summary"].startswith("west/labelled: One more failure stops writes. n2 is down.")
     assert f"Start n2 ({site.cluster.nodes['n2'].address})" in texts["description"]
-    assert texts["runbook_url"].endswith("#raftpeeroffline")
-    assert 'id="raftpeeroffline"' in requests.get(texts["runbook_url"], timeout=TIMEOUT).text
+    assert texts["runbook_url"].endswith("#raftquorumatrisk")
+    assert 'id="raftquorumatrisk"' in requests.get(texts["runbook_url"], timeout=TIMEOUT).text
     assert (
         requests.get(texts["dashboard_url"], timeout=TIMEOUT).headers["Content-Type"].startswith("text/html")
     )

@@ -77,10 +77,10 @@ def alertmanagers(home, receiver, to, count=1, *, fits=True):
     return sorted(web, key=names.get, reverse=True)
 
 
-def prometheus(home, targets, managers, *options):
+def prometheus(home, targets, managers):
     """Start Prometheus with these labels for each list of targets. Return its URL when it has them all."""
     rules = home.path / "rules.yml"
-    rules.write_text(accelerated(printed("rules", *options), SPEED))
+    rules.write_text(accelerated(printed("rules"), SPEED))
     config = yaml.safe_load(prometheus_config(Watch({}, [rules]), None))
     config["scrape_configs"][0]["static_configs"] = [
         {"targets": each, "labels": its} for each, its in targets
@@ -145,17 +145,10 @@ def test_a_shared_label_and_a_different_label_are_named(clusters, home, receiver
     assert 'the sidecar of n3 has the labels {cluster="typo"}' in result.stderr
 
 
-@pytest.mark.parametrize(
-    ("options", "reason"),
-    [([], "Alertmanager lacks inhibit rules"), (["--without-inhibition"], "tickets wait only 0s")],
-)
-def test_a_configuration_that_does_not_fit_the_rules_gives_warnings(
-    options, reason, clusters, home, receiver
-):
+def test_a_group_of_several_pages_gives_a_warning(clusters, home, receiver):
     own, _ = clusters
     managers = alertmanagers(home, receiver, "pager", count=2, fits=False)
-    result = send(own, prometheus(home, [(own.targets, {"cluster": "orders"})], managers, *options))
+    result = send(own, prometheus(home, [(own.targets, {"cluster": "orders"})], managers))
     assert result.exit_code == 0
-    late, several = result.stderr.splitlines()
-    assert "an outage can wait up to 1s behind another page. Add alertname, cluster, missing to" in late
-    assert reason in several
+    (late,) = result.stderr.splitlines()
+    assert "can wait up to 1s behind another page. Add alertname, cluster, missing, worsened to" in late

@@ -29,7 +29,7 @@ HISTORY = 60.0
 """Simulated seconds before the test starts. They must exceed the time that a restart may take."""
 TIMEOUT = 90.0
 STEP = 0.5
-EXPECTED = {"RaftPeerOffline": "warning", "RaftQuorumAtRisk": "critical"}
+EXPECTED = {"RaftQuorumAtRisk": "critical"}
 FAILURES = {"vmalert_alerting_rules_error", "vmalert_recording_rules_error"}
 NODES = ("n1", "n2", "n3")
 
@@ -252,12 +252,12 @@ def victoriametrics(programs, tmp_path_factory):
         yield running
 
 
-def test_an_offline_member_and_a_quorum_at_risk_raise_alerts(victoriametrics):
+def test_an_offline_member_raises_one_alert(victoriametrics):
     alerts = victoriametrics.alerts(DEGRADED)
     assert {name: alert["labels"]["severity"] for name, alert in alerts.items()} == EXPECTED
-    assert alerts["RaftPeerOffline"]["labels"]["peer"] == "n3"
-    texts = alerts["RaftPeerOffline"]["annotations"]
-    assert "billing: n3 is down." in texts["summary"]
+    assert alerts["RaftQuorumAtRisk"]["labels"]["missing"] == "n3"
+    texts = alerts["RaftQuorumAtRisk"]["annotations"]
+    assert "billing: One more failure stops writes. n3 is down." in texts["summary"]
     assert "Start n3 (10.0.0.3)" in texts["description"]
     assert "<no value>" not in str(texts)
 

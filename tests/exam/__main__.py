@@ -192,7 +192,7 @@ def _exit_if_impossible(system, shape, against):
 )
 @click.option("--day", "is_day", is_flag=True, help="The same with one routine step and two incidents.")
 @click.option("--restart-time", default=RESTART_TIME, show_default=True, help="Seconds, for the sidecars.")
-@click.option("--without-inhibition", is_flag=True, help="Use those rules, and only their minimal routes.")
+@click.option("--without-inhibition", is_flag=True, help="Run Alertmanager without the inhibit rules.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
 @click.option(

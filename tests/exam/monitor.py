@@ -14,11 +14,11 @@ from typing import NamedTuple
 import requests
 import yaml
 
-from lab.alertmanager_example import CONFIG
+from lab.alertmanager_example import CONFIG, SETTINGS
 from lab.judges.claims import contradictions, denies_writes
 from lab.judges.history import Alert, Message, Poll
 from lab.judges.received import heard_in
-from lab.monitoring import MINIMAL_ROUTES, Alerting
+from lab.monitoring import Alerting
 from lab.programs import ENDS_WITH_PARENT
 from lab.servers.variants import EXAMPLES
 from lab.timeline import Span
@@ -63,10 +63,12 @@ class Monitor:
     def __enter__(self):
         home = self._cluster.home
         with ExitStack() as stack:
-            rules = [*self._cluster.exporter, "rules", "--alerts-only", "--to", str(home / "rules")]
-            rules += ["--without-inhibition"] if self._without_inhibition else []
+            rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
-            routes = MINIMAL_ROUTES if self._without_inhibition else CONFIG
+            routes = CONFIG
+            if self._without_inhibition:
+                routes = home / "without-inhibition.yml"
+                routes.write_text(yaml.safe_dump(SETTINGS | {"inhibit_rules": []}))
             self._programs = Alerting(
                 home, {}, routes=routes, wrap=lambda command: [*ENDS_WITH_PARENT, *command]
             )

@@ -102,6 +102,30 @@ def test_only_a_forgotten_page_needs_a_second_one(second, forgetful, status, rep
     assert (Rule.ONLY_ONCE in [each.rule for each in violations(found, 250)]) is repeats
 
 
+@examples(
+    "second, began, first_ends, repeats",
+    {
+        "a new step": ("RaftNoLeader", 115, 150, False),
+        "too soon": ("RaftNoLeader", 114, 150, True),
+        "the first page stays": ("RaftNoLeader", 115, 240, True),
+        "Prometheus is blind": ("RaftNoReporters", 115, 240, False),
+    },
+)
+def test_a_page_with_another_step_may_replace_the_first_one(second, began, first_ends, repeats):
+    first = replace(page("RaftLeaderStalled", 70), ended=first_ends)
+    found = history(absences=DOWN, alerts=[first, page(second, began)])
+    assert (Rule.ONLY_ONCE in [each.rule for each in violations(found, 250)]) is repeats
+
+
+@examples(
+    "title, repeats", {"may stop": ("Writes work, but may stop.", False), "blocked": ("Blocked.", True)}
+)
+def test_an_outage_is_news_after_writes_that_may_stop(title, repeats):
+    first = replace(page("RaftLeaderUnresponsive", 70), summary=title)
+    found = history(absences=DOWN, alerts=[first, page("RaftLeaderUnresponsive", 90)])
+    assert (Rule.ONLY_ONCE in [each.rule for each in violations(found, 250)]) is repeats
+
+
 def test_routine_work_that_blocks_writes_may_notify():
     found = history((["n1", "n2", "n3"], 60, 80), routine=True, alerts=[page("RaftNoLeader", 78)])
     assert violations(found, 250) == []

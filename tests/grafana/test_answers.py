@@ -234,12 +234,9 @@ def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_mos
     ]
 
 
-def test_an_incident_has_one_row(ask):
-    part = of_n1(
-        "raft_cluster_alert", 'raft_check="peer_offline", raft_peer="n3", raft_part_of="quorum_at_risk"'
-    )
+def test_each_open_alert_has_one_row(ask):
     checks = (("quorum_at_risk", ""), ("peer_offline", "n2"))
-    found = ask.problems(Cluster("orders", checks=checks, values={part: 4.1}))
+    found = ask.problems(Cluster("orders", checks=checks))
     assert sorted(sections(found)) == ["raftpeeroffline", "raftquorumatrisk"]
     away = of_n1("raft_cluster_wait_seconds", 'raft_peer="n3", raft_member="n3"')
     assert sections(ask.problems(Cluster("orders", more=(away,)))) == ["restarts"]

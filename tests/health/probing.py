@@ -11,6 +11,16 @@ def alerts(sidecars):
     return {key for story in running(sidecars) for key in story.health.exported.series}
 
 
+def raised(sidecars):
+    """Return the alerts, and the problems that have none yet because they wait or are covered."""
+    problems = (each for story in running(sidecars) for each in story.health.ledger.open.values())
+    return alerts(sidecars) | {each.key for each in problems if each.notifies}
+
+
+def raised_names(sidecars):
+    return {" ".join(key).strip() for key in raised(sidecars)}
+
+
 def with_writes_of(seconds, sidecars=None):
     sidecars = sidecars or ProbingSidecars()
     sidecars.write_takes = seconds

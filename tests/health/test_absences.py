@@ -291,7 +291,8 @@ def test_leader_churn_names_the_servers_that_went_offline(fault, seconds):
         sidecars.leader = successor
         getattr(sidecars.run(seconds), fault).clear()
         sidecars.run(8)
-    ticket = sidecars["n3"].health.exported.series["leader_unstable", ""].problem
+    ticket = sidecars["n3"].health.ledger.open["leader_unstable", ""]
+    assert ticket.notifies
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
     assert all(words in ticket.step for words in ("doctor on n1", "n2", "overload", "Planned restarts"))
 

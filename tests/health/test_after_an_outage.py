@@ -163,9 +163,9 @@ def test_a_stalled_leader_that_is_killed_as_advised_gets_the_restart_time():
 def test_the_ticket_of_the_last_sealed_pod_waits_when_the_others_find_it_after_a_long_outage():
     story = new_pod(70, restart_time=RESTART_TIME)
     story.sidecar = replace(story.sidecar, introduction=PresumedMember("n3", "vault-2"))
-    story.run(72, StatusLost(sealed=True), every=1)
-    assert alerts(story) == set()
     story.run(102, StatusLost(sealed=True), every=1)
+    assert alerts(story) == set()
+    story.run(132, StatusLost(sealed=True), every=1)
     assert alerts(story) == {("source_down", "n3", "vault-2")}
 
 

@@ -9,23 +9,23 @@ from tests.health.restarts import alerts, new_pod
 
 
 def test_a_sealed_server_is_left_to_the_sidecars_that_report_it():
-    assert alerts(new_pod(70)) == {("source_down", "", "")}
-    assert alerts(new_pod(70, introduction=PresumedMember("n3", "vault-2", is_down=True))) == set()
+    assert alerts(new_pod(100)) == {("source_down", "", "")}
+    assert alerts(new_pod(100, introduction=PresumedMember("n3", "vault-2", is_down=True))) == set()
 
 
 @pytest.mark.parametrize(("is_muted", "found"), [(False, {("disk_full", "n3", "vault-2")}), (True, set())])
 def test_its_alerts_name_the_member_and_an_override_mutes_them(is_muted, found):
     introduction = PresumedMember("n3", "vault-2", is_down=True, is_muted=is_muted)
-    story = new_pod(70, introduction=introduction, free_disk=0)
+    story = new_pod(100, introduction=introduction, free_disk=0)
     assert alerts(story) == found
     assert story.health.report(story.table, story.now) is None
 
 
 @pytest.mark.parametrize(("failure", "waits"), [("sealed", True), ("refused", True), ("tls", False)])
 def test_a_server_that_no_other_sidecar_knows_gets_the_restart_time(failure, waits):
-    story = new_pod(70, restart_time=80.0, node_failure=failure)
+    story = new_pod(100, restart_time=80.0, node_failure=failure)
     assert bool(alerts(story)) is not waits
-    story.run(82, every=1)
+    story.run(112, every=1)
     assert alerts(story) == {("source_down", "", "")}
 
 

@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.history.writes import WriteState
@@ -12,7 +13,7 @@ from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
 from tests.health.alerts.outages import resolutions, without
-from tests.health.probing import alerts, only_sidecar, running, with_writes_of
+from tests.health.probing import alerts, only_sidecar, raised, running, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
 WORKED, FAILED, CANT_TELL = WriteResult
@@ -53,7 +54,7 @@ def test_writes_that_succeed_after_ten_seconds_are_blocked_and_page():
 @pytest.mark.parametrize(("seconds", "counts"), [(1.5, False), (3, True)])
 def test_slow_writes_that_work_do_not_page(seconds, counts):
     sidecars = with_writes_of(seconds).run(50)
-    assert (states(sidecars), alerts(sidecars)) == ({SLOW}, set())
+    assert (states(sidecars), raised(sidecars)) == ({SLOW}, set())
     assert bool(blocked_seconds(sidecars)) is counts
     assert sum(reported(sidecars)) <= 2 * seconds
 
@@ -106,7 +107,7 @@ def test_one_server_without_a_leader_is_an_outage_if_no_other_probe_can_tell():
 def test_a_failover_beside_such_sidecars_does_not_page():
     sidecars = leaderless_beside_blind_sidecars(4)
     sidecars.leader = "n1"
-    assert alerts(sidecars.run(10)) == set()
+    assert raised(sidecars.run(10)) == set()
 
 
 @pytest.mark.parametrize("node", ["n1", "n2"], ids=["beside the leader", "beside a follower"])
@@ -114,10 +115,10 @@ def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
     sidecars = only_sidecar(node).all_probes(FAILED).run(39)
     health = sidecars.view(node).health
     assert (health.status, health.failed_writes) == ("unknown", FailedWrites(node, 38.5))
-    assert (alerts(sidecars), sidecars.released() & {"n1", "n2", "n3"}) == (set(), set())
+    assert (raised(sidecars), sidecars.released() & {"n1", "n2", "n3"}) == (set(), set())
     assert sidecars[node].health.writes.latest.are_suspected_blocked
-    (page,) = sidecars.run(11)[node].health.exported.for_alertmanager(sidecars[node].table)
-    assert (page.problem.key, page.problem.title) == (
+    (page,) = sidecars.run(11)[node].verdict().notifications
+    assert (page.key, page.title) == (
         UNKNOWN_PAGE,
         "Writes may be blocked. The sidecar's write probe fails, and no other sidecar sees writes work.",
     )
@@ -139,7 +140,7 @@ def test_a_suspected_outage_is_unknown_in_the_report_from_the_start_of_the_first
 def test_the_only_sidecar_suspects_nothing_if_only_its_api_port_is_closed():
     sidecars = only_sidecar("n2")
     sidecars.unreceived = {"n2"}
-    assert (alerts(sidecars.run(45)), blocked_seconds(sidecars)) == (set(), 0)
+    assert (raised(sidecars.run(45)), blocked_seconds(sidecars)) == (set(), 0)
 
 
 def test_the_only_sidecar_sends_no_second_page_for_an_outage_that_it_can_name():
@@ -178,7 +179,7 @@ def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_does_not_blame_i
     sidecars = ProbingSidecars().all_probes(FAILED).run(38)
     sidecars.dead, sidecars.leader = {"n1"}, ""
     sidecars.run(3).leader = "n2"
-    assert ("leader_unresponsive", "n2") not in alerts(sidecars.run(4))
+    assert ("leader_unresponsive", "n2") not in raised(sidecars.run(4))
 
 
 def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
@@ -192,38 +193,40 @@ def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("gap", "others"), [(10, " That was the last of 2 outages."), (50, "")])
-def test_the_last_message_counts_an_earlier_outage_whose_alert_may_not_have_resolved(gap, others):
-    sidecars = without(without(ProbingSidecars(), "n2", "n3", seconds=45), seconds=53)
-    assert not alerts(sidecars)
-    without(without(sidecars.run(gap), "n2", "n3", seconds=20), seconds=15)
+@pytest.mark.parametrize(("gap", "others"), [(30, " That was the last of 2 outages."), (103, "")])
+def test_the_last_message_counts_an_earlier_outage_whose_alert_has_not_resolved(gap, others):
+    sidecars = without(without(ProbingSidecars(), "n2", "n3", seconds=45), seconds=gap)
+    assert bool(alerts(sidecars)) is bool(others)
+    without(without(sidecars, "n2", "n3", seconds=20), seconds=15)
     series = sidecars["n1"].health.exported.series["quorum_lost", ""]
     assert series.resolution == f"Writes work again, after 20 s.{others} All voters work."
 
 
 @pytest.mark.slow
-def test_the_page_ends_when_the_probes_have_worked_for_fifty_seconds():
+def test_the_page_ends_when_the_probes_have_worked_for_a_minute():
     sidecars = ProbingSidecars().all_probes(FAILED).run(90).all_probes(WORKED)
-    assert (alerts(sidecars.run(49)), alerts(sidecars.run(3))) == ({PAGE}, set())
+    assert (alerts(sidecars.run(59)), alerts(sidecars.run(3))) == ({PAGE}, set())
 
 
-def test_that_wait_delays_no_other_page():
+def test_a_voter_that_is_still_missing_pages_when_that_wait_ends():
     sidecars = ProbingSidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(20)
     sidecars.dead, sidecars.leader = {"n3"}, "n1"
-    assert ("quorum_lost", "") not in alerts(sidecars.run(28))
-    assert ("quorum_at_risk", "") in alerts(sidecars)
+    assert alerts(sidecars.run(NEW_STEP - 1)) == {("quorum_lost", "")}
+    assert alerts(sidecars.run(2)) == {("quorum_at_risk", "")}
 
 
-def test_that_wait_ends_in_time_for_the_page_about_failing_probes():
+@pytest.mark.slow
+def test_probes_that_fail_during_that_wait_keep_the_page_open_until_their_own_page_follows():
     sidecars = ProbingSidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(40)
     sidecars.dead, sidecars.leader = set(), "n1"
-    assert alerts(sidecars.run(28).all_probes(FAILED).run(19)) == {("quorum_lost", "")}
+    assert PAGE in raised(sidecars.run(28).all_probes(FAILED).run(41))
+    assert alerts(sidecars.run(NEW_STEP - 2)) == {("quorum_lost", "")}
     assert max(each.held_until for each in sidecars["n1"].health.exported.series.values()) <= sidecars.now + 5
-    assert alerts(sidecars.run(3)) == set()
+    assert alerts(sidecars.run(3)) == {PAGE}
 
 
 def test_a_restarted_sidecar_counts_only_the_blocked_time_since_its_start():

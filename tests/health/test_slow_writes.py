@@ -15,12 +15,13 @@ from raft_exporter.cluster.evidence import (
     WriteProbeState,
     WriteResult,
 )
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.history import slow_writes
 from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.inputs.durations import briefly
-from tests.health.probing import alerts, with_writes_of
+from tests.health.probing import alerts, raised, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
 TICKET, PAGE, STALLED = ("commit_slow", ""), ("leader_unresponsive", "n1"), ("leader_stalled", "n1")
@@ -35,14 +36,15 @@ def test_a_latency_has_two_digits(seconds, text):
 
 
 def ticket(sidecars, node="n2"):
-    return sidecars[node].health.exported.series[TICKET].problem
+    return sidecars[node].health.ledger.open[TICKET]
 
 
 @pytest.mark.slow
 def test_slow_writes_open_one_ticket_with_the_present_and_the_usual_latency():
     sidecars = with_writes_of(3, ProbingSidecars().run(20)).run(85)
-    assert alerts(sidecars) == set()
-    assert alerts(sidecars.run(15)) == {TICKET}
+    assert raised(sidecars) == set()
+    assert raised(sidecars.run(15)) == {TICKET}
+    assert alerts(sidecars.run(TICKET_WAIT)) == {TICKET}
     assert ticket(sidecars).title == "Writes are slow."
     assert ticket(sidecars).text == "A write takes 3 s, usually 1 ms. Writes still work."
     assert ticket(sidecars).step.startswith("Run raft-exporter doctor on the leader")
@@ -85,7 +87,7 @@ def sooner(monkeypatch):
 def test_the_page_takes_over_and_no_ticket_follows_the_repair():
     sidecars = with_writes_of(1.5).run(80).all_probes(WriteResult.FAILED).run(50)
     assert alerts(sidecars) == {PAGE}
-    assert alerts(sidecars.all_probes(WriteResult.WORKED).run(40)) == {PAGE}
+    assert raised(sidecars.all_probes(WriteResult.WORKED).run(40)) == {PAGE}
 
 
 @pytest.mark.slow
@@ -96,27 +98,26 @@ def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket(has_reports
     with_writes_of(10, sidecars).evidence["n1"] = [Timed(Timer.COMMIT, 1, 8.0)]
     assert alerts(sidecars.run(180)) == {page}
     sidecars.evidence["n1"] = []
-    assert alerts(with_writes_of(0, sidecars).run(20)) == {page}
+    assert raised(with_writes_of(0, sidecars).run(20)) == {page}
 
 
 @pytest.mark.slow
-def test_a_leader_that_answers_writes_late_sends_no_second_page_until_it_answers_none():
+def test_a_leader_that_stops_serving_pages_beside_the_suspicion_about_its_late_writes():
     sidecars = ProbingSidecars()
     sidecars.deaf = set(permutations(sidecars.stories, 2))
     assert alerts(with_writes_of(10, sidecars).run(60)) == {("writes_unknown", "")}
     sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
-    assert alerts(sidecars.run(30)) == {("writes_unknown", "")}
-    assert PAGE in alerts(sidecars.all_probes(None).run(45))
+    assert alerts(sidecars.run(30)) == {("writes_unknown", ""), PAGE}
 
 
 @pytest.mark.slow
 def test_a_ticket_that_is_not_sent_yet_gives_way_to_the_page():
     sidecars = with_writes_of(1.5).run(97)
-    assert alerts(sidecars) == {TICKET}
+    assert (raised(sidecars), alerts(sidecars)) == ({TICKET}, set())
     sidecars.frozen = {"n1"}
     assert alerts(sidecars.run(18)) == {STALLED}
     sidecars.frozen = set()
-    for _ in range(20):
+    for _ in range(20 + int(TICKET_WAIT)):
         assert alerts(with_writes_of(0, sidecars).run(1)) <= {STALLED}
     assert TICKET not in sidecars["n2"].health.findings.firing
 

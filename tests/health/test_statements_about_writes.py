@@ -3,13 +3,14 @@
 import pytest
 
 from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.writes import Inference, Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import WriteEffect, in_timeline
 from tests.cluster.story import Story, status, unreachable
-from tests.health.probing import alerts, only_sidecar, running
+from tests.health.probing import alerts, only_sidecar, raised, running
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 NODES = "n1", "n2", "n3"
@@ -36,7 +37,7 @@ def refused(*nodes, writes=False):
 def test_a_rejected_token_is_only_a_ticket_while_entries_are_committed():
     sidecars = refused(writes=True).run(70)
     assert (pages(sidecars), writes(sidecars)) == (set(), {True})
-    assert ("token_refused", "n1") in alerts(sidecars)
+    assert alerts(sidecars.run(TICKET_WAIT)) == {("token_refused", "n1")}
 
 
 def test_a_consistent_read_counts_like_a_commit():
@@ -76,7 +77,7 @@ def test_single_commits_do_not_end_that_page_but_five_minutes_of_commits_do():
     sidecars.run(1).writes = False
     assert series(sidecars.run(110), "n2", UNKNOWN).since == began
     sidecars.writes = True
-    assert (pages(sidecars.run(295)), pages(sidecars.run(30))) == ({UNKNOWN}, set())
+    assert (pages(sidecars.run(335)), pages(sidecars.run(30))) == ({UNKNOWN}, set())
 
 
 def test_a_commit_is_enough_even_if_the_sidecar_sees_neither_the_leader_nor_the_voters():
@@ -137,7 +138,7 @@ def test_a_record_that_stays_unknown_pages_if_the_probes_have_measured_writes_be
 
 def without_the_leaders_sidecar(*, writes):
     """A standby of Vault asks the active server who leads, so it names no leader while that server hangs."""
-    sidecars = Sidecars(writes=True).run(10)
+    sidecars = Sidecars(writes=True).run(15)
     sidecars.stopped, sidecars.writes = {"n1"}, writes
     sidecars.status = {node: {"leader_id": None} for node in NODES}
     return sidecars
@@ -153,10 +154,34 @@ def test_commits_make_up_for_the_leaders_sidecar():
     assert pages(without_the_leaders_sidecar(writes=True).run(70)) == set()
 
 
-def test_an_idle_cluster_whose_followers_name_the_leader_needs_no_sidecar_there():
-    sidecars = Sidecars().run(10)
+@pytest.mark.slow
+def test_followers_that_still_name_the_leader_do_not_make_up_for_its_sidecar():
+    """A leader whose disk hangs answers reads for minutes."""
+    sidecars = Sidecars().run(15)
     sidecars.stopped = {"n1"}
-    assert pages(sidecars.run(70)) == set()
+    assert writes(sidecars.run(14)) == {True}
+    assert (writes(sidecars.run(2)), pages(sidecars.run(55))) == ({None}, set())
+    assert series(sidecars.run(6), "n2", UNKNOWN).problem.title == (
+        "Writes may be blocked. The leader's sidecar is silent, and no commit was seen for a minute."
+    )
+    assert pages(sidecars.restart("n1").run(70)) == set()
+
+
+@pytest.mark.slow
+def test_a_new_sidecar_learns_from_the_others_that_the_leader_had_one():
+    sidecars = Sidecars(writes=True).run(15)
+    sidecars.stopped = {"n1"}
+    sidecars.run(20).restart("n3").run(20).writes = False
+    sidecars.run(80)
+    assert all(UNKNOWN in sidecars[node].health.exported.series for node in ("n2", "n3"))
+
+
+@pytest.mark.slow
+def test_a_leader_that_never_had_a_sidecar_does_not_page():
+    sidecars = Sidecars()
+    sidecars.stopped = {"n3"}
+    sidecars.restart("n1").restart("n2").run(20).leader = "n3"
+    assert pages(sidecars.run(90)) == set()
 
 
 def test_it_does_not_page_if_the_probes_have_never_measured_anything():
@@ -233,7 +258,7 @@ def test_an_inferred_outage_is_taken_back_if_the_probes_have_worked_all_the_time
 def test_the_last_message_of_a_sidecar_that_was_only_cut_off_states_no_outage():
     sidecars = ProbingSidecars().run(10)
     sidecars.block("n3", unreachable, reports=True)
-    assert series(sidecars.run(30), "n3", LOST).is_suspicion
+    assert series(sidecars.run(30), "n3", LOST).is_of_lone_sidecar
     sidecars.blocked, sidecars.deaf = {}, set()
     assert series(sidecars.run(15), "n3", LOST).resolution == "Writes work. All voters work."
 
@@ -253,13 +278,13 @@ def test_a_page_stays_while_writes_are_unknown_and_its_last_message_has_no_lengt
     assert (pages(sidecars), writes(sidecars), sidecars.view("n1").health.ending) == ({LOST}, {None}, ())
     sidecars.status, sidecars.evidence = {node: {} for node in NODES}, {node: [] for node in NODES}
     assert series(sidecars.run(10), "n1", LOST).resolution == "Writes work again. All voters work."
-    assert pages(sidecars.run(15)) == set()
+    assert pages(sidecars.run(40)) == set()
 
 
 def test_a_commit_ends_that_page():
     sidecars = unknown_after_an_outage()
     sidecars.evidence = {node: [status(Role.UNKNOWN, None, None, commit_age=1.0)] for node in NODES}
-    assert pages(sidecars.run(25)) == set()
+    assert pages(sidecars.run(50)) == set()
 
 
 def crash(sidecars, *nodes):
@@ -269,7 +294,7 @@ def crash(sidecars, *nodes):
 
 
 def flapping(sidecars):
-    return {peer for check, peer in alerts(sidecars) if check == "peer_flapping"}
+    return {peer for check, peer in raised(sidecars) if check == "peer_flapping"}
 
 
 def test_the_crashes_of_an_outage_open_no_ticket_but_two_further_ones_do():
@@ -277,7 +302,7 @@ def test_the_crashes_of_an_outage_open_no_ticket_but_two_further_ones_do():
     for _ in range(4):
         crash(sidecars, "n2", "n3")
         assert flapping(sidecars) == set()
-    assert sidecars.run(30)["n1"].table.members["n2"].is_flapping(sidecars.now)
+    assert sidecars.run(55)["n1"].table.members["n2"].is_flapping(sidecars.now)
     assert flapping(sidecars) == set()
     assert flapping(crash(sidecars, "n3")) == set()
     assert flapping(crash(sidecars, "n3")) == {"n3"}

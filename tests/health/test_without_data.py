@@ -4,6 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, ServerOpinion, StatusLost
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.without_report import WITHOUT_ID, UnnamedNode
@@ -91,6 +92,7 @@ def new_sidecar(status):
 
 def test_its_own_sidecar_has_the_same_words_and_names_its_host_in_the_alert():
     story = new_sidecar(EMPTY)
+    story.run(story.now + TICKET_WAIT, StatusLost(), every=1)
     (ticket,) = (series.problem for series in story.health.exported.series.values())
     assert (ticket.check.name, ticket.peer_label, ticket.name) == ("source_down", "", "n3")
     assert names_all(f"{ticket.title} {ticket.step}", *WORDS)

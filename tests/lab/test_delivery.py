@@ -7,7 +7,7 @@ from lab.delivery.setups import Setup, deliver
 from tests.cluster.story import examples
 from tests.lab.exports import exported
 
-AT_RISK, OFFLINE = "RaftQuorumAtRisk", "RaftPeerOffline"
+AT_RISK, LOST = "RaftQuorumAtRisk", "RaftQuorumLost"
 
 
 def test_a_page_goes_on_while_no_sidecar_answers():
@@ -16,23 +16,28 @@ def test_a_page_goes_on_while_no_sidecar_answers():
     assert [(each.began, each.ended) for each in deliver(exports).raised] == [(20, 100)]
 
 
+def test_a_page_outlasts_its_range_while_the_target_is_down():
+    exports = exported(("quorum_at_risk", "", 20, 300))
+    exports.scrapes["n1"] |= dict.fromkeys(range(50, 300, 5))
+    assert [(each.began, each.ended) for each in deliver(exports).raised] == [(20, inf)]
+
+
 @examples(
-    "page, ticket, sent",
+    "graver, milder, sent",
     {
-        "a ticket waits": ((inf, inf), (20, 100), [(OFFLINE, 52)]),
-        "a short ticket": ((inf, inf), (20, 45), []),
-        "a page inhibits its ticket": ((20, 100), (20, 100), [(AT_RISK, 21)]),
-        "a ticket outlasts it": ((20, 60), (20, 100), [(AT_RISK, 21), (OFFLINE, 82)]),
+        "a page waits for a second": ((inf, inf), (20, 100), [(AT_RISK, 21)]),
+        "a lost quorum inhibits it": ((20, 100), (20, 100), [(LOST, 21)]),
+        "it outlasts the lost quorum": ((20, 60), (20, 100), [(LOST, 21), (AT_RISK, 81)]),
     },
 )
-def test_alertmanager_waits_and_inhibits_as_its_file_says(page, ticket, sent):
-    heard = deliver(exported(("quorum_at_risk", "", *page), ("peer_offline", "n3", *ticket))).heard
+def test_alertmanager_waits_and_inhibits_as_its_file_says(graver, milder, sent):
+    heard = deliver(exported(("quorum_lost", "", *graver), ("quorum_at_risk", "", *milder))).heard
     assert [(each.name, each.at) for each in heard if each.firing] == sent
 
 
 def test_an_alert_that_ends_under_a_cover_is_resolved_when_prometheus_repeats_it():
-    heard = deliver(exported(("quorum_at_risk", "", 60, 150), ("peer_offline", "n3", 20, 100))).heard
-    assert [(each.name, each.at) for each in heard if not each.firing] == [(AT_RISK, 151), (OFFLINE, 167)]
+    heard = deliver(exported(("quorum_lost", "", 60, 135), ("quorum_at_risk", "", 20, 100))).heard
+    assert [(each.name, each.at) for each in heard if not each.firing] == [(LOST, 151), (AT_RISK, 165)]
 
 
 def test_a_direct_alert_lasts_until_the_latest_expiry():

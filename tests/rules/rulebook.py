@@ -10,7 +10,7 @@ from raft_exporter.runtime.packaged_files import rules_text
 
 
 class Rule(Struct, frozen=True):
-    """An alert rule."""
+    """An alert or a recording rule."""
 
     name: str
     source: dict[str, Any]
@@ -18,8 +18,13 @@ class Rule(Struct, frozen=True):
 
 
 GROUPS = yaml.safe_load(rules_text())["groups"]
-RULES = [Rule(rule["alert"], rule, parse(rule["expr"])) for group in GROUPS for rule in group["rules"]]
-ALERTS = {rule.name: rule for rule in RULES}
+RULES = [
+    Rule(rule.get("alert") or rule["record"], rule, parse(rule["expr"]))
+    for group in GROUPS
+    for rule in group["rules"]
+]
+ALERTS = {rule.name: rule for rule in RULES if "alert" in rule.source}
+RECORDED = {rule.name for rule in RULES} - ALERTS.keys()
 
 
 def every(kind, expression):

@@ -64,6 +64,7 @@ class Scenario:
         """Do not compare the links. Of several equal sidecars, the rules can take any."""
         documents = list(map(yaml.safe_load, self.rules))
         rules = (rule for each in documents for group in each["groups"] for rule in group["rules"])
+        rules = (rule for rule in rules if "alert" in rule)
         expected = (alert["exp_annotations"] for each in self._expected for alert in each["exp_alerts"])
         for annotations in (*(rule["annotations"] for rule in rules), *expected):
             annotations |= {"runbook_url": "", "dashboard_url": ""}
@@ -151,6 +152,11 @@ class Cluster:
         """Let a node lead. With the term 0, it does not."""
         self._set_about(node, "raft_cluster_leader_term", terms, node)
 
+    def away(self, peer, start, end=sys.maxsize):
+        """Let the other sidecars report that the server of a member is away."""
+        for node in set(self.nodes) - {peer}:
+            self.member(node, peer, {0: 1, start: -1, end: 1})
+
     def report(self, check, peer="", weight=4.3, **sidecars):
         """Let sidecars have a problem while their value is 1. The first one has the best text."""
         for number, (node, values) in enumerate(sidecars.items()):
@@ -162,6 +168,8 @@ class Cluster:
     def isolate(self, node, start, end=sys.maxsize):
         """Let a sidecar be alone, and suspect that the quorum is lost."""
         self.sight(node, {0: Witness.MOST_REPORTS, start: Witness.ALONE, end: Witness.MOST_REPORTS})
+        for peer in self.nodes:
+            self.member(node, peer, {0: 1, start: -1, end: 1})
         self.report("node_isolated", node, **{node: {start: 1, end: 0}})
         self.report("quorum_lost", weight=1.3, **{node: {start: 1, end: 0}})
 

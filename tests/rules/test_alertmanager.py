@@ -1,15 +1,13 @@
 """Routes and inhibitions of the example configuration for Alertmanager."""
 
 import subprocess
-from itertools import permutations
 
 import pytest
 
 from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
 from lab.programs import find
-from raft_exporter.health.alert_timers import HELD, OUTAGE_HELD
-from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.problems.inhibition import is_inhibited
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.problems.consequences import is_part
 from tests.rules import rulebook
 
 RECEIVERS = {"critical": "pager", "warning": "ticket", "info": "none"}
@@ -75,113 +73,38 @@ def test_alerts_in_the_configuration_exist():
     assert {name for pattern in patterns - {"Raft.+"} for name in pattern.split("|")} <= set(ALERTS)
 
 
-def test_lost_quorum_inhibits_consequences_in_the_same_cluster():
-    of_members = {
-        name
-        for name in ALERTS
-        if name not in {"RaftQuorumLost", "RaftSplitBrain", "RaftTwoClusters", "RaftTestAlert"}
-    }
-    notifying = {name for name in of_members if ALERTS[name]["labels"]["severity"] != "info"}
-    causes = {"RaftPeerFlapping", "RaftAddressChanged", "RaftSealFailing"}
-    unrelated = {
-        *("RaftDiskFullSoon", "RaftLogGrowing", "RaftClockDiffers", "RaftObservationsDropped"),
-        *("RaftExporterCertificateExpiring", "RaftExporterReloadFailed", "RaftExporterStoreFailing"),
-        *("RaftExporterInternalError", "RaftOverrideTooOld", "RaftTooManyReporters"),
-    }
-    assert inhibited_by("RaftQuorumLost") == notifying - causes - unrelated
-    assert not any(
-        inhibits(labels_of("RaftQuorumLost"), labels_of(name, cluster="billing")) for name in ALERTS
-    )
+def test_a_shared_alertmanager_needs_two_routes_and_three_inhibit_rules():
+    assert (len(SETTINGS["route"]["routes"]), len(SETTINGS["inhibit_rules"])) == (2, 3)
 
 
-def test_an_unresponsive_leader_is_one_notification():
-    assert {"RaftSourceDown", "RaftQuorumAtRisk"} <= inhibited_by("RaftLeaderUnresponsive")
-    assert "RaftLeaderUnresponsive" in inhibited_by("RaftNoLeader")
+def test_only_a_lost_quorum_inhibits_pages_and_only_its_milder_forms():
+    pages = {name for name, rule in ALERTS.items() if rule["labels"]["severity"] == "critical"}
+    assert {name for name in ALERTS if inhibited_by(name) & pages} == {"RaftQuorumLost"}
+    milder = {each.alert for each in CHECKS if is_part((each.name, ""), ("quorum_lost", ""))}
+    assert inhibited_by("RaftQuorumLost") & pages == milder & pages
 
 
-@pytest.mark.parametrize("ticket", ["RaftReplicationStalled", "RaftFollowerLagging"])
-def test_a_leader_whose_hung_disk_lacks_the_last_entry_opens_no_ticket_beside_its_page(ticket):
-    page = labels_of("RaftLeaderUnresponsive")
-    assert inhibits(page, labels_of(ticket))
-    assert not inhibits(page, labels_of(ticket, peer="n2"))
+@every_alert
+def test_nothing_inhibits_an_alert_about_a_lost_scrape(name):
+    assert inhibited_by(name).isdisjoint({"RaftNoReporters", "RaftExporterDown"})
 
 
-def test_a_stalled_leader_hides_the_ticket_about_its_own_api_only():
-    assert "RaftSourceDown" in inhibited_by("RaftLeaderStalled")
-    assert not inhibits(labels_of("RaftLeaderStalled"), labels_of("RaftSourceDown", peer="n2"))
+@every_alert
+def test_nothing_inhibits_the_alerts_of_another_cluster(name):
+    assert not any(inhibits(labels_of(name), labels_of(other, cluster="billing")) for other in ALERTS)
 
 
-def test_offline_member_inhibits_consequences_for_the_same_member():
-    inhibited = inhibited_by("RaftPeerOffline")
-    assert {"RaftFollowerLagging", "RaftSourceDown", "RaftNodeStalled", "RaftPartialPartition"} <= inhibited
-    assert not inhibited & {name for name, rule in ALERTS.items() if rule["labels"]["severity"] == "critical"}
-    of_others = {
-        name for name in ALERTS if inhibits(labels_of("RaftPeerOffline"), labels_of(name, peer="n2"))
-    }
-    assert of_others == {"RaftVotersMissing"}
-    assert not any(
-        inhibits(labels_of("RaftPeerOffline"), labels_of(name, cluster="billing")) for name in ALERTS
-    )
+def test_both_sides_of_an_isolation_open_one_ticket():
+    assert inhibited_by("RaftPeerOffline") == {"RaftNodeIsolated"}
 
 
-@pytest.mark.parametrize(
-    ("cause", "effect"),
-    [
-        ("RaftPeerOffline", "RaftNodeIsolated"),
-        ("RaftPartialPartition", "RaftReplicationStalled"),
-        ("RaftPartialPartition", "RaftFollowerLagging"),
-    ],
-)
-def test_a_network_fault_opens_one_ticket_for_its_member(cause, effect):
-    assert inhibits(labels_of(cause), labels_of(effect))
-    assert not inhibits(labels_of(effect), labels_of(cause))
-    assert not inhibits(labels_of(cause), labels_of(effect, peer="n2"))
-
-
-def test_each_member_has_its_own_ticket():
+@every_alert
+def test_each_alert_of_a_check_is_a_group_of_its_own(name):
     """Prometheus repeats resolved alerts, and Alertmanager then sends their whole group again."""
-    shared, route = (each for each in SETTINGS["route"]["routes"] if each["receiver"] == "ticket")
-    assert matches(shared["matchers"], labels_of("RaftTokenRefused"))
-    assert {"peer", "instance"}.isdisjoint(shared["group_by"])
-    assert {"alertname", "peer", "instance"} <= set(route["group_by"])
-
-
-def test_the_page_for_a_missing_voter_inhibits_its_tickets_but_no_page():
-    inhibited = inhibited_by("RaftQuorumAtRisk")
-    assert {"RaftPeerOffline", "RaftVotersMissing", "RaftNodeIsolated"} <= inhibited
-    assert {ALERTS[name]["labels"]["severity"] for name in inhibited} == {"warning"}
-
-
-@pytest.mark.parametrize("ticket", ["RaftExporterDown", "RaftSourceDown"])
-@pytest.mark.parametrize(("peer", "is_hidden"), [("n3", True), ("", True), ("n2", False)])
-def test_a_missing_voter_does_not_hide_the_sidecar_of_another_member(ticket, peer, is_hidden):
-    firing = labels_of("RaftQuorumAtRisk", peer=""), labels_of("RaftPeerOffline", peer="n3")
-    assert any(inhibits(each, labels_of(ticket, peer=peer)) for each in firing) == is_hidden
-
-
-@pytest.mark.parametrize("peer", ["n1", "n2"])
-def test_the_sidecar_knows_what_alertmanager_inhibits(peer):
-    for inhibiting, hidden in permutations(BY_NAME.values(), 2):
-        expected = inhibits(labels_of(inhibiting.alert), labels_of(hidden.alert, peer=peer))
-        assert is_inhibited((hidden.name, peer), (inhibiting.name, "n1")) == expected
-
-
-def test_another_missing_voter_pages_again():
-    page = labels_of("RaftQuorumAtRisk")
-    (route,) = (each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], page))
-    assert "missing" in ALERTS["RaftQuorumAtRisk"]["labels"].keys() & route["group_by"]
-
-
-@pytest.mark.parametrize(
-    ("first", "second", "is_hidden"), [("n1", "", True), ("n1", "n2", False), ("", "n1", False)]
-)
-def test_a_page_that_names_a_voter_hides_only_one_that_names_none(first, second, is_hidden):
-    page = labels_of("RaftQuorumAtRisk")
-    assert inhibits(page | {"missing": first}, page | {"missing": second}) == is_hidden
-
-
-def test_sidecar_down_inhibits_nothing():
-    assert inhibited_by("RaftExporterDown") == set()
+    distinguishing = {"alertname"} | ALERTS[name]["labels"].keys() & {"peer", "missing", "worsened"}
+    routes = [each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], labels_of(name))]
+    is_sent = ALERTS[name]["labels"]["severity"] != "info"
+    assert [distinguishing <= set(route["group_by"]) for route in routes] == [True] * is_sent
 
 
 @every_alert
@@ -194,24 +117,6 @@ def test_inhibitions_work_without_cluster_label(name):
     assert {
         other for other in ALERTS if inhibits(labels_of(name, cluster=""), labels_of(other, cluster=""))
     } == inhibited_by(name)
-
-
-@every_alert
-def test_inhibiting_alert_stays_active_at_least_as_long(name):
-    """Otherwise, Alertmanager would send the inhibited alert at the end of the incident."""
-    shorter = {other for other in inhibited_by(name) if held(name) + seconds_kept(name) < seconds_kept(other)}
-    assert shorter == set()
-
-
-def held(name):
-    """Return the seconds for which a sidecar exports a problem that has notified after its end."""
-    check = BY_NAME.get(ALERTS[name]["labels"].get("check"))
-    return 0 if check is None else OUTAGE_HELD if check.affects_writes else HELD
-
-
-def seconds_kept(name):
-    """Return keep_firing_for in seconds."""
-    return int(ALERTS[name].get("keep_firing_for", "0s").removesuffix("s"))
 
 
 @pytest.mark.parametrize("label", ["cluster", "namespace", "external_cluster"])

@@ -15,11 +15,14 @@ FOR_EVER = range(120, 10**6)
 
 
 def test_the_alert_of_each_check_fires_and_resolves(scenario, run):
-    cluster = scenario.cluster(names="web-")
+    """Each has a cluster of its own, because some alerts do not begin beside others."""
     for check in CHECKS:
-        peer = "" if check.subject is Subject.CLUSTER else "n3"
+        cluster = scenario.cluster(check.name, size=2, names="web-")
+        peer = "" if check.subject is Subject.CLUSTER else "n2"
         cluster.report(check.name, peer, n1=ON, **({} if check.needs_one_sidecar else {"n2": ON}))
-        scenario.fires(300, check.alert, cluster.alert(check.name, peer))
+        scenario.fires(
+            300, check.alert, cluster.alert(check.name, peer, cluster=check.name, place=check.name)
+        )
     scenario.firing(55)
     scenario.firing(480)
     run(scenario)
@@ -105,7 +108,7 @@ def test_if_every_sidecar_that_answers_is_alone_the_quorum_is_lost(scenario, run
         cluster.stop(node, range(120, 480))
     cluster.isolate("n3", 125, 485)
     scenario.firing(120)
-    scenario.firing(420, "RaftQuorumLost", "RaftNodeIsolated", "RaftExporterDown")
+    scenario.firing(420, "RaftQuorumLost")
     scenario.firing(660)
     run(scenario)
 
@@ -117,7 +120,7 @@ def test_a_sidecar_that_knows_nothing_hides_no_lost_quorum(sight, run):
     cluster.end("n1", 60)
     cluster.sight("n2", sight)
     cluster.isolate("n3", 65)
-    scenario.firing(200, "RaftNodeIsolated", "RaftQuorumLost")
+    scenario.firing(200, "RaftQuorumLost")
     run(scenario)
 
 
@@ -318,14 +321,13 @@ def test_servers_that_are_each_alone_page_if_the_cluster_should_be_larger(scenar
     run(scenario.ignore_links())
 
 
-def test_split_brain_outlasts_the_last_samples_of_replaced_sidecars(run):
-    """Otherwise, Alertmanager sends the alerts that it has inhibited."""
+def test_split_brain_stays_while_its_sidecars_restart_and_no_milder_page_begins(run):
     scenario = Scenario()
     cluster = scenario.cluster()
     for node in cluster.nodes:
         cluster.set(node, "raft_cluster_alone", {60: 3, 300: None}, raft_id=node)
-    cluster.report("quorum_at_risk", n1={60: 1, 300: None})
-    scenario.firing(500, "RaftSplitBrain", "RaftQuorumAtRisk")
+    cluster.report("quorum_at_risk", n1={90: 1, 300: None})
+    scenario.firing(500, "RaftSplitBrain")
     scenario.firing(520, "RaftSplitBrain")
     scenario.firing(570)
     run(scenario)

@@ -18,12 +18,14 @@ from rules import check_alerts
 from rules.__main__ import files
 from tests.cli.commands import printed
 from tests.rules import rulebook
-from tests.rules.rulebook import ALERTS, GROUPS, every, selectors
+from tests.rules.rulebook import ALERTS, GROUPS, RECORDED, RULES, every, selectors
 
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
 LABELS["ALERTS"] = {"alertname", "alertstate", "term"}
+LABELS |= dict.fromkeys(RECORDED, frozenset())
 
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
+every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
 
 
 def test_the_generated_parts_are_up_to_date():
@@ -49,9 +51,13 @@ def test_a_rule_can_be_copied_out_of_the_file():
 
 def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair():
     join = re.compile(r" on \([^)]*\)(?! raft_cluster_repair)")
-    joined = {check.alert for check in CHECKS if join.search(ALERTS[check.alert].source["expr"])}
-    with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftStateUnknown"}
-    assert joined == with_suspicions | {"RaftQuorumAtRisk"}
+    raising = {
+        check.alert: ALERTS[check.alert].source["expr"].split("# A lost scrape")[0] for check in CHECKS
+    }
+    joined = {alert for alert, expression in raising.items() if join.search(expression)}
+    with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftNodeIsolated"}
+    of_blind_sidecars = {"RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown"}
+    assert joined == with_suspicions | of_blind_sidecars | {"RaftQuorumAtRisk", "RaftVotersMissing"}
 
 
 def test_more_checks_get_another_group(monkeypatch):
@@ -60,19 +66,19 @@ def test_more_checks_get_another_group(monkeypatch):
     assert sizes == {"raft.pager": 20, "raft.pager2": 1}
 
 
-@every_alert
-def test_alerts_read_only_what_a_sidecar_exports(rule):
+@every_rule
+def test_rules_read_only_what_a_sidecar_exports_or_a_rule_records(rule):
     assert {each.name for each in selectors(rule.expression)} <= LABELS.keys()
 
 
-@every_alert
+@every_rule
 def test_rules_read_existing_series_and_labels(rule):
     for selector in selectors(rule.expression):
         labels = {each.name for each in selector.matchers.matchers}
         assert labels <= LABELS[selector.name]
 
 
-@every_alert
+@every_rule
 def test_rules_keep_the_labels_of_the_cluster(rule):
     for aggregation in every(AggregateExpr, rule.expression):
         assert aggregation.modifier.labels[:2] == ["cluster", "namespace"]
@@ -107,7 +113,8 @@ def test_the_rules_for_managed_services_use_only_what_all_of_them_accept():
     text = printed("rules", "--for", "managed")
     groups = yaml.safe_load(text)["groups"]
     assert {group["interval"] for group in groups} == {"1m"}
-    assert [rule["alert"] for group in groups for rule in group["rules"]] == [*ALERTS]
+    names = [rule.get("alert") or rule["record"] for group in groups for rule in group["rules"]]
+    assert names == [rule.name for rule in RULES]
     assert not re.search("keep_firing_for|externalLabels", json.dumps(groups))
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(text))
 

@@ -21,7 +21,7 @@ NEVER = 10**6
         (2, []),
     ],
 )
-def test_a_repair_ends_only_the_inhibitable_alerts_of_a_silent_sidecar(run, repair, firing):
+def test_a_repair_ends_only_the_consequences_that_a_silent_sidecar_has_reported(run, repair, firing):
     scenario = Scenario()
     cluster = scenario.cluster()
     cluster.report("no_leader", n3=1)
@@ -65,10 +65,15 @@ def test_a_suspicion_that_has_ended_gives_its_text_only_to_a_firing_alert(run, w
 def random_scrapes(rng, times):
     """Return the scrapes of a sidecar that changes now and then. No real one is that erratic."""
     checks = "quorum_lost", "no_leader", "writes_unknown", "quorum_at_risk", "peer_offline", "seal_failing"
-    series = [Series(check, texts=Texts(resolution=text)) for check in checks for text in ("", "Ended.")]
-    scrape = None
-    for _ in times:
-        if rng.random() < 0.1:
+    peers = {"peer_offline": "n2", "seal_failing": "n1"}
+    series = [
+        Series(check, peers.get(check, ""), texts=Texts(resolution=text))
+        for check in checks
+        for text in ("", "Ended.")
+    ]
+    scrape = Scrape(int(Witness.STARTING), {})
+    for now in times:
+        if now and rng.random() < 0.1:
             weights = {
                 each: rng.choice((0, 0, 0, 0, 0, 1.3, 2.3, 4.3)) for each in series if rng.random() < 0.7
             }
@@ -97,15 +102,26 @@ def test_the_model_keeps_the_last_sample_of_a_lone_sidecar_as_long_as_promtool(r
     run(as_the_model_expects(scrapes, times))
 
 
+def test_the_model_keeps_alerts_through_lost_scrapes_as_long_as_promtool(run):
+    times = range(0, 900, 11)
+    failing = Scrape(int(max(Witness)), {Series("quorum_at_risk"): 4.3, Series("seal_failing", "n1"): 4.3})
+    restarted = Scrape(int(max(Witness)), {})
+    seen = {at: failing if at < 50 else None if at < 500 else restarted for at in times}
+    run(as_the_model_expects({"n1": seen}, times))
+
+
 def as_the_model_expects(scrapes, times):
     """Return a scenario with these scrapes that expects the alerts of the model."""
-    scenario, model = Scenario(step=times.step), Prometheus()
+    scenario, model = Scenario(step=times.step), Prometheus(recording_interval=times.step)
     for node, seen in scrapes.items():
         target = {"instance": node}
-        scenario.add("raft_cluster_witness", target, {at: each and each.witness for at, each in seen.items()})
+        scenario.add("up", target, {at: each is not None for at, each in seen.items()})
+        witness = {at: each and each.witness for at, each in seen.items()}
+        scenario.add("raft_cluster_witness", target | {"raft_peer": node}, witness)
         scenario.add("raft_cluster_repair", target, {at: each and each.repair for at, each in seen.items()})
         for series in sorted({series for each in filter(None, seen.values()) for series in each.weights}):
             labels = target | {"raft_check": series.check, "raft_resolution": series.texts.resolution}
+            labels["raft_peer"] = series.peer
             scenario.add(
                 "raft_cluster_alert",
                 labels,

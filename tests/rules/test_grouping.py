@@ -16,17 +16,18 @@ ABOUT_A_LEADER = ["RaftLeaderStalled", "RaftLeaderUnresponsive", "RaftLeaderDepo
 
 @pytest.fixture(scope="module")
 def message(tmp_path_factory):
-    """Yield a function that sends an alert, and returns the status of each member in the next message."""
+    """Yield a function that sends an alert, and returns the status of each alert in the next message."""
     with Receiver() as receiver:
         config = accelerated(alertmanager_text(), 10).replace("http://127.0.0.1:9099", receiver.url)
 
-        def send(name, peer, **times):
+        def send(name, peer, worsened="", **times):
             labels = {"alertname": name, "severity": "critical", "cluster": name, "peer": peer}
-            alert = {"labels": labels, "startsAt": "2020-01-01T00:00:00Z", **times}
+            alert = {"labels": labels | {"worsened": worsened}, "startsAt": "2020-01-01T00:00:00Z", **times}
             before = len(receiver.notifications)
             post([alert])
             until("a message", lambda: len(receiver.notifications) > before, PATIENCE)
-            return {each.labels["peer"]: each.status for each in receiver.notifications[before].alerts}
+            sent = receiver.notifications[before].alerts
+            return {each.labels.get("peer" if peer else "worsened", ""): each.status for each in sent}
 
         with alertmanager_alone(tmp_path_factory.mktemp("grouping"), config, PATIENCE) as post:
             yield send
@@ -39,6 +40,6 @@ def test_the_resolved_alert_of_an_earlier_leader_does_not_repeat_a_page(message,
     assert message(name, "n1", endsAt="2020-01-01T00:01:00Z") == {"n1": "resolved"}
 
 
-def test_the_servers_of_a_second_cluster_share_one_page(message):
-    message("RaftTwoClusters", "n1")
-    assert message("RaftTwoClusters", "n2") == {"n1": "firing", "n2": "firing"}
+def test_a_graver_effect_is_a_page_of_its_own(message):
+    assert message("RaftNoLeader", "") == {"": "firing"}
+    assert message("RaftNoLeader", "", worsened="true") == {"true": "firing"}

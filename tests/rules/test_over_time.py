@@ -77,25 +77,6 @@ def test_a_page_has_no_gap_while_new_sidecars_need_a_minute_to_find_the_problem(
     run(scenario)
 
 
-@pytest.mark.parametrize("step", [5, 60])
-def test_no_reporters_ends_before_the_lost_quorum_that_inhibits_it(step, run):
-    """One cluster is retired, and one returns after ten minutes."""
-    scenario = Scenario(step=step)
-    retired, repaired = scenario.cluster("retired", size=1), scenario.cluster("repaired", size=1, port=2)
-    retired.report("quorum_lost", n1=1)
-    retired.end("n1", 61)
-    repaired.report("quorum_lost", n1={0: 1, 60: None})
-    repaired.stop("n1", range(60, 600))
-    blind, lost = (
-        f'ALERTS{{alertname="Raft{name}", alertstate="firing"}}' for name in ("NoReporters", "QuorumLost")
-    )
-    scenario.query(540, f"group by (cluster) ({blind})", each_cluster("retired", "repaired"))
-    for at in (*range(540, 780, step), *range(HOUR, HOUR + 240, step)):
-        scenario.query(at, f"{blind} unless on (cluster) {lost}", {})
-    scenario.firing(HOUR + 240)
-    run(scenario)
-
-
 def test_failed_scrapes_do_not_raise_a_suspicion_that_was_overruled(run):
     """The sidecar restarts with its host, so its series does not end with a 0."""
     scenario = Scenario()

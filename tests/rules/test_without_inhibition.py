@@ -1,68 +1,28 @@
-"""The rules of ``raft-exporter rules --without-inhibition``."""
+"""One incident raises one alert, even if its sidecars can't know of each other. No inhibit rule is needed."""
 
-import subprocess
-from pathlib import Path
 from typing import get_args
 
 import pytest
-import yaml
 
-from generators.chart_exceptions import exceptions
-from lab.monitoring import MINIMAL_ROUTES
-from lab.programs import find
 from raft_exporter.cli.site_rules import RuleEngine
-from raft_exporter.cli.without_inhibition import EXCEPTIONS, need_inhibition
 from raft_exporter.health.alerts.witness import Witness
-from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES
-from raft_exporter.health.problems.inhibition import is_inhibited
 from tests.cli.commands import printed
 from tests.rules.scenario import Scenario
 
-OPTION, ON = "--without-inhibition", {120: 1}
+pytestmark = pytest.mark.lab
 
-
-def alerts(*options):
-    groups = yaml.safe_load(printed("rules", *options))["groups"]
-    return {rule["alert"]: rule for group in groups for rule in group["rules"]}
+ON = {120: 1}
 
 
 def story(*options, step=15):
     scenario = Scenario(step)
-    scenario.rules = [printed("rules", OPTION, *options)]
+    scenario.rules = [printed("rules", *options)]
     return scenario
 
 
 def report(cluster, node, check, values, **labels):
     labels = {f"raft_{name}": value for name, value in labels.items()}
     cluster.set(node, "raft_cluster_alert", values, raft_check=check, **labels)
-
-
-def test_only_the_expressions_differ_and_they_show_the_form():
-    forms = alerts(), alerts(OPTION)
-    queries = [{name: rule.pop("expr") for name, rule in each.items()} for each in forms]
-    assert forms[0] == forms[1]
-    assert list(map(need_inhibition, queries)) == [True, False]
-
-
-def test_each_hidden_ticket_is_marked_by_the_sidecar_or_has_an_exception():
-    rules, check_of = alerts(OPTION), {check.alert: check.name for check in CHECKS}
-    for row in INHIBIT_RULES:
-        source = check_of.get(row.alert, row.alert)
-        for name in (each for each in row.inhibits if rules[each]["labels"]["severity"] == "warning"):
-            if not any(f'"{each}"' in EXCEPTIONS.get(name, "") for each in (source, row.alert)):
-                assert is_inhibited((check_of[name], "n1"), (source, "n1")), (row.alert, name)
-                assert "raft_part_of" in rules[name]["expr"]
-
-
-def test_the_file_of_the_chart_is_up_to_date():
-    file = Path(__file__).parents[2] / "deploy/helm/raft-exporter/files/without-inhibition.yml"
-    assert file.read_text() == exceptions(), "run make generate"
-
-
-@pytest.mark.lab
-def test_the_routes_are_valid():
-    subprocess.run([find("amtool"), "check-config", MINIMAL_ROUTES], check=True, timeout=30)
 
 
 @pytest.mark.parametrize("engine", get_args(RuleEngine))
@@ -94,7 +54,7 @@ def test_a_dead_host_raises_one_alert_and_its_ticket_fires_if_it_outlasts_the_pa
     cluster = scenario.cluster()
     cluster.stop("n3", range(120, 900))
     report(cluster, "n1", "quorum_at_risk", {120: 4.3, 360: 0}, missing="n3")
-    report(cluster, "n1", "peer_offline", {120: 4.3, 360: 0}, peer="n3", part_of="quorum_at_risk")
+    cluster.away("n3", 120, 480)
     report(cluster, "n1", "peer_offline", {360: 4.3, 480: 0}, peer="n3")
     scenario.firing(300, "RaftQuorumAtRisk")
     scenario.firing(450, "RaftPeerOffline")
@@ -107,7 +67,7 @@ def test_a_page_does_not_hide_the_dead_sidecar_of_another_member(run):
     cluster = scenario.cluster()
     cluster.stop("n2", range(120, 900))
     report(cluster, "n1", "quorum_at_risk", {120: 4.3}, missing="n3")
-    report(cluster, "n1", "peer_offline", {120: 4.3}, peer="n3", part_of="quorum_at_risk")
+    cluster.away("n3", 120)
     scenario.firing(300, "RaftQuorumAtRisk", "RaftExporterDown")
     run(scenario)
 
@@ -117,6 +77,7 @@ def test_both_sides_of_an_isolation_raise_one_ticket(run):
     cluster = scenario.cluster(size=5)
     cluster.isolate("n5", 120)
     cluster.report("peer_offline", "n5", n1={180: 1})
+    cluster.away("n5", 180)
     scenario.firing(150, "RaftNodeIsolated")
     scenario.firing(180, "RaftPeerOffline")
     run(scenario)
@@ -134,22 +95,12 @@ def test_a_page_that_prometheus_overrules_hides_no_ticket(blind, alert, run):
     run(scenario)
 
 
-@pytest.mark.parametrize(("is_lost", "alert"), [(1, "RaftQuorumLost"), (0, "RaftNoReporters")])
-def test_the_loss_of_all_hosts_raises_one_page(is_lost, alert, run):
+@pytest.mark.parametrize(("lost_at", "beside"), [(120, []), (180, ["RaftWritesUnknown"])])
+def test_a_lost_quorum_keeps_a_milder_page_from_beginning_but_does_not_end_it(lost_at, beside, run):
     scenario = story()
-    cluster = scenario.cluster()
-    cluster.report("quorum_lost", n1={120: is_lost})
-    for node in cluster.nodes:
-        cluster.stop(node, range(180, 900))
-    scenario.firing(600, alert)
-    run(scenario)
-
-
-def test_a_page_that_names_the_missing_voter_hides_one_that_names_none(run):
-    scenario = story()
-    cluster = scenario.cluster()
-    report(cluster, "n1", "quorum_at_risk", {120: 4.3, 240: 0}, missing="n3")
-    report(cluster, "n2", "quorum_at_risk", {120: 4.3})
-    scenario.query(180, "count by (missing) (ALERTS)", {'{missing="n3"}': 1})
-    scenario.firing(240, "RaftQuorumAtRisk")
+    cluster = scenario.cluster(size=1)
+    cluster.sight("n1", Witness.STARTING)
+    report(cluster, "n1", "writes_unknown", {120: 2.3})
+    cluster.report("quorum_lost", n1={lost_at: 1})
+    scenario.firing(300, "RaftQuorumLost", *beside)
     run(scenario)

@@ -44,9 +44,8 @@ def test_a_dead_server_raises_each_alert_once_although_the_cluster_removes_it(sy
     expected = (AT_RISK,)
     until("the alerts", lambda: alerting.alert_log().all_received(expected), TIMEOUT)
     until("its removal", lambda: victim.host not in other.members(), TIMEOUT)
-    until(
-        "its ticket", lambda: alerting.query(f'ALERTS{{alertname="RaftPeerOffline", peer="{peer}"}}'), TIMEOUT
-    )
+    covered = f'raft_health_check{{check="peer_offline", peer="{peer}"}} == 1'
+    until("the problem that its page covers", lambda: alerting.query(covered), TIMEOUT)
     victim.start()
     until("the end of the alerts", lambda: alerting.alert_log().all_resolved(), TIMEOUT)
     assert alerting.alert_log().status_changes() == dict.fromkeys(expected, FIRED_ONCE)

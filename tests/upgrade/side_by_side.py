@@ -45,7 +45,7 @@ _OF_MOMENT = re.compile(r",(raft_text|raft_more)")
 """The labels that depend on the cause and the phase of a problem."""
 _SENTENCES = {"raft_title", "raft_text", "raft_step", "raft_more"}
 """The labels that must stay, but whose wording can change."""
-_OF_PHASE = {"raft_missing", "raft_part_of", "raft_resolution"}
+_OF_PHASE = {"raft_missing", "raft_part_of", "raft_worsened", "raft_resolution"}
 """The labels that a series has only in some phases of a problem, so two scrapes can differ."""
 
 

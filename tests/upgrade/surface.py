@@ -77,7 +77,8 @@ def _metrics(page: str) -> Iterator[str]:
 
 def alerts(text: str) -> Iterator[str]:
     """Yield the alerts of a rule file with their severities and labels."""
-    for rule in (rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"]):
+    groups = yaml.safe_load(text)["groups"]
+    for rule in (rule for group in groups for rule in group["rules"] if "alert" in rule):
         yield f"alert {rule['alert']} {rule['labels']['severity']}"
         added = {name for name, value in rule["labels"].items() if value} - {"severity", "external_cluster"}
         labels = (_labels(promql_parser.parse(rule["expr"])) - rule["labels"].keys()) | added

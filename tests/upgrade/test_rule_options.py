@@ -1,4 +1,4 @@
-"""The options with which the last release wrote its rules give each of its alerts the same labels."""
+"""The options and the Alertmanager file of the last release, with this version's rules."""
 
 import subprocess
 import sys
@@ -7,7 +7,10 @@ import pytest
 import yaml
 
 from lab.releases import LAST_RELEASE
+from raft_exporter.cli.alert_path.fit import LoadedRules, misfits
+from raft_exporter.cli.alert_path.routing import parse_routing
 from tests.cli.commands import printed
+from tests.rules.rulebook import ALERTS
 
 pytestmark = pytest.mark.lab
 
@@ -33,3 +36,11 @@ def test_the_alerts_have_the_added_labels_of_the_last_release(released):
     before = subprocess.check_output([sys.executable, "-m", "raft_exporter", *words], cwd=checkout)
     kept = {(alert, name) for alert, name in added_labels(before) if alert not in REMOVED}
     assert set() < kept <= added_labels(printed(*words))
+
+
+def test_test_alert_names_what_to_change_in_the_alertmanager_file_of_the_last_release(released):
+    routing = parse_routing((released(LAST_RELEASE) / "deploy/alertmanager/alertmanager.yml").read_text())
+    rules = LoadedRules({name: rule.source["labels"] for name, rule in ALERTS.items()}, {"cluster"})
+    grouping, inhibition = misfits(routing, rules, {"alertname": "RaftTestAlert", "cluster": "orders"})
+    assert grouping.startswith("the page about a graver effect can wait up to 10s behind another page.")
+    assert "Replace them with those in deploy/alertmanager/alertmanager.yml" in inhibition

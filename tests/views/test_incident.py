@@ -91,6 +91,19 @@ def test_a_problem_lasts_from_its_beginning_and_not_from_its_confirmation():
     )
 
 
+def test_only_the_problems_with_a_recorded_alert_have_notified():
+    page, ticket = ("quorum_at_risk", None), ("peer_offline", "n3")
+    events = [
+        *(check(100.0, RAISED, *each) for each in (page, ticket)),
+        replace(check(400.0, CLEARED, *page), before_for=315.0, alerted_for=300.0),
+        replace(check(400.0, CLEARED, *ticket), before_for=315.0),
+    ]
+    text = written({"n1": events})
+    assert ("RaftQuorumAtRisk" in text, "RaftPeerOffline" in text) == (True, False)
+    events[-1] = replace(events[-1], alerted_for=270.0)
+    assert "RaftPeerOffline" in written({"n1": events})
+
+
 def test_a_restart_of_the_sidecar_ends_what_it_had_detected():
     events = [check(100.0, RAISED, "peer_offline", "n3"), Event(2, 130.0, EntryKind.STARTED)]
     assert "| problem for 30s: n3 was offline. " in written({"n1": events})

@@ -2,16 +2,17 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.cluster.evidence import ServerOpinion, WriteResult
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
+from raft_exporter.health.alert_timers import SETTLED, TICKET_WAIT
+from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.views import metrics
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.problem_labels import SteadyTexts
 from tests.cluster.story import N1, N2, Configuration, Server, Story, names_all, unreachable
-from tests.health.sidecars import Sidecars
+from tests.health.sidecars import ProbingSidecars, Sidecars
 
 URL = "http://sidecar:19641"
 
@@ -34,11 +35,17 @@ def test_the_gauge_has_each_problem_with_its_texts_and_then_is_0():
     assert scrape(metrics.ALERT) == {}
     sidecars.dead = {"n3"}
     sidecars.run(20)
-    at_risk, offline = sorted(scrape(metrics.ALERT), reverse=True)
-    assert (*offline[:5], offline[-1]) == ("peer_offline", "n3", "n3", "warning", "raftpeeroffline", URL)
-    for labels in (at_risk, offline):
-        assert names_all(" ".join(labels), "n3 is down.", "Start n3 (10.0.0.3).")
-    assert scrape(metrics.ALERT)[offline] == 4.4
+    ((page, weight),) = scrape(metrics.ALERT).items()
+    assert (*page[:5], page[-1], weight) == (
+        "quorum_at_risk",
+        "",
+        "",
+        "critical",
+        "raftquorumatrisk",
+        URL,
+        4.4,
+    )
+    assert names_all(" ".join(page), "n3 is down.", "Start n3 (10.0.0.3).")
     sidecars.dead = set()
     sidecars.run(70)
     assert set(scrape(metrics.ALERT).values()) == {0}
@@ -64,21 +71,82 @@ def test_the_gauges_have_the_node_the_members_their_overrides_and_the_leader():
     assert set(leader(metrics.LEADER_TERM).values()) == {0}
 
 
-def test_the_ticket_about_a_missing_voter_is_a_part_of_its_page():
+def test_a_ticket_has_its_member_and_its_texts():
+    sidecars = Sidecars(5)
+    sidecars.dead = {"n3"}
+    ((ticket, weight),) = scraper(sidecars.run(20 + TICKET_WAIT), "n2")(metrics.ALERT).items()
+    assert (*ticket[:5], ticket[-1], weight) == (
+        "peer_offline",
+        "n3",
+        "n3",
+        "warning",
+        "raftpeeroffline",
+        URL,
+        4.4,
+    )
+    assert names_all(" ".join(ticket), "n3 is down.", "Start n3 (10.0.0.3).")
+
+
+def test_the_page_about_a_missing_voter_has_no_ticket_beside_it():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    found = scraper(sidecars.run(20), "n1")(metrics.ALERT)
-    assert {labels[0]: labels[-2] for labels in found} == {
-        "quorum_at_risk": "",
-        "peer_offline": "quorum_at_risk",
-    }
+    assert weights(scraper(sidecars.run(20 + TICKET_WAIT), "n1")).keys() == {("quorum_at_risk", "")}
 
 
-def test_an_isolation_is_no_part_of_a_lost_quorum_that_is_only_suspected():
+def worsened(scrape):
+    """Return the check and the label ``raft_worsened`` of each open alert."""
+    at = metrics.ALERT.labels.index("raft_worsened")
+    return {(labels[0], labels[at]) for labels, value in scrape(metrics.ALERT).items() if value}
+
+
+def test_a_page_gets_another_label_when_the_writes_that_may_stop_do_stop():
+    sidecars = ProbingSidecars().run(10)
+    sidecars.block("n1", unreachable, ways=["in"])
+    scrape = scraper(sidecars.run(25), "n2")
+    assert worsened(scrape) == {("leader_unresponsive", "")}
+    sidecars.all_probes(WriteResult.FAILED).run(SETTLED + 2)
+    assert worsened(scrape) == {("leader_unresponsive", "true")}
+
+
+def members(sidecars, node):
+    return {labels[0]: value for labels, value in scraper(sidecars, node)(metrics.PEER).items()}
+
+
+@pytest.mark.parametrize("restart_time", [0.0, 300.0])
+def test_a_member_that_is_away_is_minus_1_and_only_an_override_makes_it_0(restart_time):
+    sidecars = Sidecars().configure(restart_time=restart_time)
+    sidecars.dead = {"n3"}
+    assert members(sidecars.run(20), "n1") == {"n1": 1, "n2": 1, "n3": -1}
+    sidecars["n2"].override("n3", "ignore")
+    assert members(sidecars.run(1), "n1") == {"n1": 1, "n2": 1, "n3": 0}
+
+
+def test_a_member_that_has_returned_is_1_again():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(20).dead = set()
+    assert members(sidecars.run(70), "n1") == {"n1": 1, "n2": 1, "n3": 1}
+
+
+def test_a_silent_sidecar_beside_a_working_server_leaves_its_member_at_1():
+    sidecars = Sidecars()
+    sidecars.stopped = {"n3"}
+    assert members(sidecars.run(20), "n1") == {"n1": 1, "n2": 1, "n3": 1}
+
+
+def test_each_member_is_minus_1_at_a_sidecar_that_is_alone():
     sidecars = Sidecars()
     sidecars.block("n3", unreachable, reports=True)
-    found = scraper(sidecars.run(14), "n3")(metrics.ALERT)
-    assert {labels[0]: labels[-2] for labels in found} == {"quorum_lost": "", "node_isolated": ""}
+    assert members(sidecars.run(14), "n3") == {"n1": -1, "n2": -1, "n3": -1}
+
+
+def test_an_isolation_gets_its_ticket_beside_a_lost_quorum_that_is_only_suspected():
+    sidecars = Sidecars()
+    sidecars.block("n3", unreachable, reports=True)
+    scrape = scraper(sidecars.run(14), "n3")
+    assert weights(scrape).keys() == {("quorum_lost", "")}
+    sidecars.run(TICKET_WAIT + SETTLED)
+    assert weights(scrape).keys() == {("quorum_lost", ""), ("node_isolated", "n3")}
 
 
 def test_the_shares_total_1_while_the_sidecar_of_a_removed_member_is_cut_off():
@@ -94,9 +162,9 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     scrape = scraper(sidecars, "n3")
     sidecars.dead = {"n2"}
     sidecars.run(20)
-    assert ("peer_offline", "n2") in weights(scrape)
+    assert ("quorum_at_risk", "") in weights(scrape)
     sidecars.block("n3", unreachable, reports=True)
-    sidecars.run(30)
+    sidecars.run(30 + TICKET_WAIT + SETTLED)
     assert weights(scrape) == {("node_isolated", "n3"): 4.3, ("quorum_lost", ""): 1.3}
     (lost,) = (labels for labels in scrape(metrics.ALERT) if labels[0] == "quorum_lost")
     assert "(10.0.0." in " ".join(lost)
@@ -106,7 +174,8 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
 def test_a_node_of_another_cluster_withdraws_its_tickets_but_not_its_pages():
     sidecars = Sidecars()
     scrape = scraper(sidecars, "n3")
-    sidecars.blocked = {("n3", "n2"): unreachable, ("n2", "n3"): unreachable}
+    sidecars.blocked = {("n3", "n2"): unreachable}
+    sidecars.run(30 + TICKET_WAIT).blocked["n2", "n3"] = unreachable
     sidecars.run(45)
     assert weights(scrape)["quorum_at_risk", ""] >= 2
     assert weights(scrape)["peer_unreachable", "n2"] >= 2

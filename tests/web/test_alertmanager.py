@@ -14,8 +14,9 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
+from raft_exporter.cluster.evidence import Told
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.alerts.prometheus_series import AlertSeries
+from raft_exporter.health.alerts.series import AlertSeries
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.members import PEER_OFFLINE
@@ -31,10 +32,15 @@ from tests.waiting import until
 FOUND = Weight(Witness.MOST_REPORTS, TextRank.FOUND)
 DOWN = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
 OFFLINE = AlertSeries(
-    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."), FOUND, 0.0, 30.0, 90.0
+    Told("peer_offline", "n3"),
+    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."),
+    FOUND,
+    since=0.0,
+    fired_at=30.0,
+    held_until=90.0,
 )
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
-LOST = AlertSeries(agreed(QUORUM_LOST), FOUND, 0.0, 0.0)
+LOST = AlertSeries(Told("quorum_lost"), agreed(QUORUM_LOST), FOUND, since=0.0, fired_at=0.0)
 ALERTS = [{"labels": {}}]
 
 
@@ -129,6 +135,12 @@ def test_an_alert_has_no_link_if_the_address_of_the_sidecar_is_unknown():
 def test_an_alert_of_the_cluster_names_no_member():
     labels = alert(LOST, Origin(), now=0.0, wall=0.0)["labels"]
     assert labels == {"alertname": "RaftQuorumLost", "check": "quorum_lost", "severity": "critical"}
+
+
+def test_a_page_that_follows_a_milder_one_of_its_check_is_another_alert():
+    graver = LOST._replace(told=replace(LOST.told, worsened=True))
+    first, second = (alert(each, ORIGIN, now=0.0, wall=0.0)["labels"] for each in (LOST, graver))
+    assert ("worsened" in first, second) == (False, first | {"worsened": "true"})
 
 
 async def test_a_new_alert_is_sent_immediately_and_once_to_each_url(server, monkeypatch):

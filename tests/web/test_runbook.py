@@ -64,11 +64,6 @@ def test_html_in_the_text_stays_text():
     assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
 
 
-def test_the_anchor_of_a_section_that_has_moved_leads_to_its_new_place():
-    page = runbook_page(manual_text(RUNBOOK_PAGE))
-    assert re.search(r'<li><a id="load-the-rules"></a>.*<a href="alerting.html#load-the-rules">', page)
-
-
 @pytest.mark.slow
 def test_the_published_runbook_has_no_dead_link():
     with tarfile.open(fileobj=io.BytesIO(manual_archive())) as tar:

@@ -34,7 +34,7 @@ prometheusRule:
   enabled: true
   # Labels that the `ruleSelector` of your Prometheus selects.
   labels: {}
-  # Alerts that need no inhibit rules in Alertmanager (docs/fleet.md, "Without inhibit rules").
+  # Has no effect, because the same rules work with and without inhibit rules.
   withoutInhibition: false
 
 dashboards:

@@ -30,8 +30,6 @@ spec:
           # The alert stays for the first 75 s of a new sidecar, which needs a minute to find the problems again.
           group by (cluster, namespace) (ALERTS{alertname="RaftNoReporters", alertstate="firing"})
           and on (cluster, namespace) (raft_cluster_witness unless raft_cluster_witness offset 75s)
-          # A lost quorum stays by itself. It inhibits this alert, which must end first.
-          unless on (cluster, namespace) last_over_time(ALERTS{alertname="RaftQuorumLost"}[2m])
         )
       for: 1m
       labels:
@@ -39,7 +37,7 @@ spec:
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
       annotations:
         summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Not monitored. Prometheus can''t scrape any sidecar.'
-        description: 'The cluster''s state is unknown. If its other alerts resolve now, that is not a repair. Check that its hosts or pods are up, and that Prometheus can reach them. With TLS, run raft-exporter doctor there: the certificates may have expired. If it was removed on purpose, remove its targets, and silence its alerts for two hours.'
+        description: 'The cluster''s state is unknown. Check that its hosts or pods are up, and that Prometheus can reach them. With TLS, run raft-exporter doctor there: the certificates may have expired. If it was removed on purpose, remove its targets, and silence its alerts for two hours.'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftnoreporters{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftQuorumUnknown
@@ -58,6 +56,7 @@ spec:
         )
         # 2 or more: the loss is proven, so RaftQuorumLost fires.
         unless on (cluster, namespace) raft_cluster_alert{raft_check="quorum_lost"} >= 2
+        unless on (cluster, namespace) ALERTS{alertname="RaftQuorumLost", alertstate="firing"}
       for: 5s
       keep_firing_for: 30s
       labels:
@@ -81,6 +80,8 @@ spec:
         max by (cluster, namespace) (raft_cluster_leader_term)
         # The shares of one cluster total 1. Above 1.01, which allows for rounding, these can be two clusters.
         unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
+        # These pages have the better first step.
+        unless on (cluster, namespace) ALERTS{alertname=~"RaftQuorumLost|RaftTwoClusters", alertstate="firing"}
       for: 1m
       keep_firing_for: 30s
       labels:
@@ -114,6 +115,24 @@ spec:
   - name: raft.prometheus
     interval: 30s
     rules:
+    - record: raft:sidecar_unseen
+      expr: |
+        # The target of a sidecar is listed, and down. Its member is known from the last hour, and after that from this rule.
+        group by (cluster, namespace, job, instance, raft_peer) (
+          (last_over_time(raft_cluster_witness[1h]) or last_over_time(raft:sidecar_unseen[15m]))
+          and on (cluster, namespace, job, instance) up == 0
+        )
+        # The member has another sidecar, as after its host was replaced. After a restart of Prometheus, old samples linger.
+        unless on (cluster, namespace, raft_peer) (raft_cluster_witness unless on (cluster, namespace, job, instance) up == 0)
+    - record: raft:cluster_unseen
+      expr: |
+        # A sidecar is down or alone (1), and no other one can judge the cluster (3 or more).
+        group by (cluster, namespace) (raft:sidecar_unseen or raft_cluster_witness == 1)
+        unless on (cluster, namespace) (raft_cluster_witness >= 3 unless on (cluster, namespace, job, instance) up == 0)
+        or
+        # If all sidecars were down, they may have restarted, and need two minutes to find the problems again.
+        group by (cluster, namespace) (raft:sidecar_unseen offset 2m and on (cluster, namespace) raft_cluster_witness)
+        unless on (cluster, namespace) raft_cluster_witness offset 2m
     - alert: RaftExporterDown
       expr: |
         (
@@ -126,7 +145,7 @@ spec:
             )
             and on (cluster, namespace, job, instance) up == 0
           )
-          # That member has no other sidecar. 0 means that an override mutes it. This adds its name.
+          # That member has no other sidecar. 0 or less: it is muted, or its server is away. This adds its name.
           * on (cluster, namespace, raft_peer) group_left (raft_member, raft_url)
           topk by (cluster, namespace, raft_peer) (1,
             raft_cluster_peer > 0 unless on (cluster, namespace, raft_peer) raft_cluster_witness
@@ -144,6 +163,18 @@ spec:
             unless on (cluster, namespace, raft_peer) raft_cluster_witness
             unless on (cluster, namespace, raft_peer)
             label_replace(ALERTS{alertname="RaftExporterDown"}, "raft_peer", "$1", "peer", "(.+)")
+          )
+        )
+        or on (cluster, namespace, job, instance)
+        (
+          # The ticket stays open if the server goes away too (below 0), or if no sidecar can judge the cluster (3 or more).
+          group by (cluster, namespace, job, instance, raft_peer) (
+            label_replace(ALERTS{alertname="RaftExporterDown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)")
+          )
+          and on (cluster, namespace, job, instance) (
+            raft:sidecar_unseen and on (cluster, namespace, raft_peer) raft_cluster_peer < 0
+            or
+            up == 0 unless on (cluster, namespace) raft_cluster_witness >= 3
           )
         )
       for: 1m
@@ -231,7 +262,7 @@ spec:
         topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
         or on (cluster, namespace)
         (
-          # The range keeps the page while sidecars restart. It must outlast the alerts that it inhibits.
+          # The range keeps the page while sidecars restart. It must outlast the alerts that it covers.
           count by (cluster, namespace) (group by (cluster, namespace, raft_id) (last_over_time(raft_cluster_alone[210s]))) > 1
           and on (cluster, namespace) ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}
         )
@@ -289,6 +320,7 @@ spec:
         # This adds the link to one sidecar.
         * on (cluster, namespace) group_left (raft_url)
         topk by (cluster, namespace) (1, group by (cluster, namespace, raft_url) (raft_cluster_witness))
+        unless on (cluster, namespace) ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}
       for: 5m
       keep_firing_for: 30s
       labels:
@@ -326,8 +358,8 @@ spec:
     rules:
     - alert: RaftQuorumLost
       expr: |
-        topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+        topk by (cluster, namespace, raft_worsened) (1,
+          max by (cluster, namespace, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the loss is proven.
             raft_cluster_alert{raft_check="quorum_lost"} >= 2
             or
@@ -337,7 +369,7 @@ spec:
               or
               # The alert stays while a target is down, and for an hour after the last report.
               (
-                ALERTS{alertname="RaftQuorumLost", alertstate="firing"}
+                label_replace(ALERTS{alertname="RaftQuorumLost", alertstate="firing"}, "raft_worsened", "$1", "worsened", "([^{].*)")
                 and on (cluster, namespace)
                 (up == 0 or last_over_time(raft_cluster_alert{raft_check="quorum_lost"}[1h]))
               )
@@ -354,7 +386,9 @@ spec:
       labels:
         severity: critical
         check: quorum_lost
+        worsened: '{{or $labels.raft_worsened ``}}'
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_worsened: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
@@ -374,6 +408,16 @@ spec:
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftTwoClusters", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="two_clusters"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -398,8 +442,8 @@ spec:
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftNoLeader
       expr: |
-        topk by (cluster, namespace) (1,
-          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+        topk by (cluster, namespace, raft_worsened) (1,
+          max by (cluster, namespace, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
@@ -420,10 +464,22 @@ spec:
             (raft_cluster_alert{raft_check="no_leader", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftNoLeader", alertstate="firing"})
           )
         )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_worsened) group by (cluster, namespace, raft_worsened) (
+          label_replace(ALERTS{alertname="RaftNoLeader", alertstate="firing"}, "raft_worsened", "$1", "worsened", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_worsened) (
+            (raft_cluster_alert{raft_check="no_leader"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+          )
+        )
       labels:
         severity: critical
         check: no_leader
+        worsened: '{{or $labels.raft_worsened ``}}'
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_worsened: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
@@ -438,8 +494,8 @@ spec:
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderStalled
       expr: |
-        topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+        topk by (cluster, namespace, raft_peer, raft_worsened) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
@@ -449,14 +505,26 @@ spec:
             (raft_cluster_alert{raft_check="leader_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_stalled"}) < 75)
           )
         )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer, raft_worsened) group by (cluster, namespace, raft_peer, raft_member, raft_worsened) (
+          label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer, raft_worsened) (
+            (raft_cluster_alert{raft_check="leader_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+          )
+        )
       labels:
         severity: critical
         check: leader_stalled
         peer: '{{or $labels.raft_peer ``}}'
         name: '{{or $labels.raft_member ``}}'
+        worsened: '{{or $labels.raft_worsened ``}}'
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
+        raft_worsened: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
@@ -471,8 +539,8 @@ spec:
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftLeaderUnresponsive
       expr: |
-        topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+        topk by (cluster, namespace, raft_peer, raft_worsened) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
@@ -482,14 +550,26 @@ spec:
             (raft_cluster_alert{raft_check="leader_unresponsive"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unresponsive"}) < 75)
           )
         )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer, raft_worsened) group by (cluster, namespace, raft_peer, raft_member, raft_worsened) (
+          label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderUnresponsive", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer, raft_worsened) (
+            (raft_cluster_alert{raft_check="leader_unresponsive"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+          )
+        )
       labels:
         severity: critical
         check: leader_unresponsive
         peer: '{{or $labels.raft_peer ``}}'
         name: '{{or $labels.raft_member ``}}'
+        worsened: '{{or $labels.raft_worsened ``}}'
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
+        raft_worsened: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
@@ -504,8 +584,8 @@ spec:
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftApplyStalled
       expr: |
-        topk by (cluster, namespace, raft_peer) (1,
-          max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+        topk by (cluster, namespace, raft_peer, raft_worsened) (1,
+          max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
@@ -515,14 +595,26 @@ spec:
             (raft_cluster_alert{raft_check="apply_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="apply_stalled"}) < 75)
           )
         )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer, raft_worsened) group by (cluster, namespace, raft_peer, raft_member, raft_worsened) (
+          label_replace(label_replace(label_replace(ALERTS{alertname="RaftApplyStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer, raft_worsened) (
+            (raft_cluster_alert{raft_check="apply_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+          )
+        )
       labels:
         severity: critical
         check: apply_stalled
         peer: '{{or $labels.raft_peer ``}}'
         name: '{{or $labels.raft_member ``}}'
+        worsened: '{{or $labels.raft_worsened ``}}'
         external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
         raft_peer: ''
         raft_member: ''
+        raft_worsened: ''
         raft_title: ''
         raft_text: ''
         raft_step: ''
@@ -546,6 +638,16 @@ spec:
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftLeaderDeposed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="leader_deposed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="leader_deposed", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -572,16 +674,30 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_missing) (1,
           max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
-            last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 2
-            or
-            (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
-            or
-            # 1: the sidecar is alone, and has dropped the series. A dead host's repair counts until its scrape fails.
-            (last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+              last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 2
+              or
+              (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
+              or
+              # 1: the sidecar is alone, and has dropped the series. A dead host's repair counts until its scrape fails.
+              (last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)
+            )
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_missing) group by (cluster, namespace, raft_missing) (
+          label_replace(ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"}, "raft_missing", "$1", "missing", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_missing) (
+            (raft_cluster_alert{raft_check="quorum_at_risk"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -607,23 +723,37 @@ spec:
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # A sidecar sees no leader. After 75 s, a sample is too old.
-              (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
-              # A sidecar that knows more overrules it, until its sample is 90 s old.
-              > on (cluster, namespace) group_left ()
-              max by (cluster, namespace) (raft_cluster_witness and time() - timestamp(raft_cluster_witness) < 90)
+              (
+                # A sidecar sees no leader. After 75 s, a sample is too old.
+                (raft_cluster_alert{raft_check="writes_unknown"} and time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+                # A sidecar that knows more overrules it, until its sample is 90 s old.
+                > on (cluster, namespace) group_left ()
+                max by (cluster, namespace) (raft_cluster_witness and time() - timestamp(raft_cluster_witness) < 90)
+              )
+              or
+              (
+                # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
+                (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[210s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
+                and on (cluster, namespace)
+                ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+                unless on (cluster, namespace) raft_cluster_repair >= 1
+              )
+              or
+              # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
+              (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
             )
-            or
-            (
-              # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires. 0 means solved.
-              (last_over_time(raft_cluster_alert{raft_check="writes_unknown"}[210s]) > 0 unless time() - timestamp(raft_cluster_alert{raft_check="writes_unknown"}) < 75)
-              and on (cluster, namespace)
-              ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
-              unless on (cluster, namespace) raft_cluster_repair >= 1
-            )
-            or
-            # A suspicion that has ended raises nothing. It gives a firing alert the text for its end.
-            (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((raft_cluster_alert{raft_check="quorum_lost"} > 1 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="writes_unknown"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -648,7 +778,7 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="test_alert"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="test_alert"}[180s]) >= 2
           )
         )
       labels:
@@ -680,11 +810,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="peer_offline"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="peer_offline"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftPeerOffline", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="peer_offline"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -713,11 +853,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftNodeStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="peer_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -746,11 +896,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftReplicationStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="replication_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -779,11 +939,21 @@ spec:
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="commit_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_stalled"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftCommitStalled", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="commit_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -808,11 +978,21 @@ spec:
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="commit_slow"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="commit_slow"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftCommitSlow", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="commit_slow"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -835,13 +1015,27 @@ spec:
       expr: |
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="voters_missing"}[150s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 1
-            or
-            (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="voters_missing"}[180s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 1
+              or
+              (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
+            )
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftVotersMissing", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="voters_missing"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -866,11 +1060,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftPeerFlapping", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="peer_flapping"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -899,11 +1103,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftPartialPartition", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="peer_unreachable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -932,11 +1146,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftFollowerLagging", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="follower_lagging"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -965,11 +1189,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="term_too_high"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="term_too_high"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftTermRunaway", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="term_too_high"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -998,11 +1232,21 @@ spec:
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftLeaderChurn", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="leader_unstable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1027,11 +1271,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="certificate_expiring"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1061,13 +1315,31 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="node_isolated"}[150s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 1
-            or
-            (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="node_isolated"}[180s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 1
+              or
+              (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
+            )
+            # Below 0: a sidecar that is not alone (3 or more) misses the node, and notifies about it.
+            unless on (cluster, namespace, raft_peer)
+            (raft_cluster_peer < 0 and ignoring (raft_peer, raft_member, raft_override, raft_url)
+              raft_cluster_witness >= 3)
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((ALERTS{alertname=~"RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk", alertstate="firing"}) unless on (cluster, namespace) ALERTS{alertname="RaftNodeIsolated", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftNodeIsolated", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="node_isolated"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_isolated", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1096,11 +1368,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="node_removed"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="node_removed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_removed", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1129,11 +1411,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="address_changed"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="address_changed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftAddressChanged", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="address_changed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="address_changed", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1162,7 +1454,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="log_growing"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="log_growing"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftLogGrowing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="log_growing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="log_growing", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1191,11 +1493,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="disk_full"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="disk_full"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftDiskFull", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="disk_full"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1224,11 +1536,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftDiskFullSoon", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="disk_full_soon"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full_soon", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1257,7 +1579,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="seal_failing"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="seal_failing"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftSealFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="seal_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="seal_failing", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1284,26 +1616,44 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[150s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 1
-            or
-            (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[180s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 1
+              or
+              (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
+            )
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
           )
         )
         or
         # Servers that have never joined have no id. Each gets an alert with the name of its host.
         topk by (cluster, namespace, raft_peer, raft_member) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[150s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 1
-            or
-            (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[180s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 1
+              or
+              (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
+            )
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftSourceDown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="source_down"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="source_down", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1330,13 +1680,27 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
-            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="token_refused"}[150s]) >= 2
-            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-            unless on (cluster, namespace) raft_cluster_repair >= 1
-            or
-            (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
+            (
+              # 2 or more: the sidecar is neither alone nor outvoted.
+              # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+              last_over_time(raft_cluster_alert{raft_check="token_refused"}[180s]) >= 2
+              # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+              unless on (cluster, namespace) raft_cluster_repair >= 1
+              or
+              (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
+            )
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftTokenRefused", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="token_refused"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_refused", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1365,11 +1729,21 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="token_expiring"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="token_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
             or
             (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftTokenExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="token_expiring"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_expiring", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1398,7 +1772,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftExporterCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="sidecar_certificate"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="sidecar_certificate", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1428,7 +1812,7 @@ spec:
             (
               # 2 or more: the sidecar is neither alone nor outvoted.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-              last_over_time(raft_cluster_alert{raft_check="state_unknown"}[150s]) >= 2
+              last_over_time(raft_cluster_alert{raft_check="state_unknown"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
               or
@@ -1436,6 +1820,18 @@ spec:
             )
             # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
             unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
+            # It does not begin beside an alert that its sidecar can't know of.
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftStateUnknown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="state_unknown"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="state_unknown", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1464,7 +1860,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="clock_differs"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="clock_differs"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftClockDiffers", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="clock_differs"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="clock_differs", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1493,7 +1899,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftObservationsDropped", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="observations_dropped"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="observations_dropped", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1522,7 +1938,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="reload_failed"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="reload_failed"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftExporterReloadFailed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="reload_failed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="reload_failed", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:
@@ -1551,7 +1977,17 @@ spec:
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             # 2 or more: the sidecar is neither alone nor outvoted.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-            last_over_time(raft_cluster_alert{raft_check="store_failing"}[150s]) >= 2
+            last_over_time(raft_cluster_alert{raft_check="store_failing"}[180s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace, raft_peer) group by (cluster, namespace, raft_peer, raft_member) (
+          label_replace(label_replace(ALERTS{alertname="RaftExporterStoreFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
+          and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
+          unless on (cluster, namespace, raft_peer) (
+            (raft_cluster_alert{raft_check="store_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="store_failing", raft_resolution!=""})
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
         )
       labels:

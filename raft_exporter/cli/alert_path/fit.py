@@ -2,22 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
-from raft_exporter.cli.alert_path.routing import AlertLabels, Routing, UnreadableMatcherError, parse_routing
+from raft_exporter.cli.alert_path.routing import AlertLabels, Routing, UnreadableMatcherError
 from raft_exporter.cli.alert_path.tickets import lost_tickets
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
-from raft_exporter.runtime.packaged_files import alertmanager_text
 from raft_exporter.runtime.text import shown
 
-_OF_ONE_ALERT: Final = {"check", "peer", "name", "missing"}
-_UNDER_30_SECONDS: Final = re.compile(r"([12]?\ds)?(\d+ms)?")
-"""Matches a duration below 30 s. Alertmanager reports each duration in its largest units, as in 1m30s."""
+_OF_ONE_ALERT: Final = {"check", "peer", "name", "missing", "worsened"}
+_NEWS: Final = {"missing": "another missing voter", "worsened": "a graver effect"}
+"""The labels that distinguish the pages of one alert, and what the later page is about."""
 
 
 class LoadedRules(NamedTuple):
@@ -27,8 +25,6 @@ class LoadedRules(NamedTuple):
     """The labels that each rule sets, by the name of its alert. Some values are templates."""
     identity: set[str]
     """The labels by which the rules distinguish clusters."""
-    need_inhibition: bool
-    """Whether the rules rely on inhibit rules. False if they were written with ``--without-inhibition``."""
 
 
 def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str]:
@@ -37,12 +33,11 @@ def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str
     ``test`` has the labels of the test alert, from which the labels of all other alerts are derived.
     """
     alerts = _examples(rules, test)
-    check_tickets = _missing_inhibitions if rules.need_inhibition else _early_tickets
     try:
         # The settings of a route that hides ours are meant for other alerts, so they need no warning.
         return [
             *(_hiding_routes(routing, alerts) or _shared_groups(routing, alerts, rules.identity)),
-            *check_tickets(routing, alerts),
+            *_outdated_inhibitions(routing, alerts),
             *lost_tickets(routing, _tickets(alerts)),
         ]
     except UnreadableMatcherError as error:
@@ -88,55 +83,35 @@ def _hiding_routes(routing: Routing, alerts: Sequence[AlertLabels]) -> list[str]
     ]
 
 
+def _outdated_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
+    """Yield a warning if Alertmanager has the inhibit rules of 0.10.0, and Prometheus has later alert rules.
+
+    In that version, RaftQuorumLost inhibits RaftNoReporters. Its alerts lack the label ``worsened``.
+    """
+    blind = [each for each in alerts if each["alertname"] == "RaftNoReporters"]
+    is_hidden = any(rule.has_raft_source and any(map(rule.targets, blind)) for rule in routing.inhibit_rules)
+    if is_hidden and any("worsened" in each for each in alerts):
+        yield (
+            "Alertmanager's inhibit rules for raft-exporter can hide a page, such as RaftNoReporters. "
+            "Replace them with those in deploy/alertmanager/alertmanager.yml"
+        )
+
+
 def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: set[str]) -> Iterator[str]:
     """Yield a warning for each route whose ``group_by`` puts different pages into one group.
 
     A page that joins an existing group waits for that group's next ``group_interval``.
     """
-    needed = {"alertname", "missing", "external_cluster", *identity}
+    needed = {"alertname", *_NEWS, "external_cluster", *identity}
     lacking: defaultdict[tuple[str, str], set[str]] = defaultdict(set)
     for page in (each for each in alerts if each.get("severity") == Severity.CRITICAL):
         for route in routing.routes_of(page):
             if "..." not in route.group_by and (absent := (needed & page.keys()) - set(route.group_by)):
                 lacking[route.receiver, route.group_interval] |= absent
     for (receiver, interval), labels in lacking.items():
-        what = "the page about another missing voter" if labels == {"missing"} else "an outage"
+        news = " or ".join(text for label, text in _NEWS.items() if label in labels)
+        what = f"the page about {news}" if labels <= _NEWS.keys() else "an outage"
         yield (
             f"{what} can wait up to {interval} behind another page. "
             f"Add {', '.join(sorted(labels))} to group_by in Alertmanager's route to {receiver}"
         )
-
-
-def _missing_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Yield a warning if the user's Alertmanager lacks an inhibition that the shipped configuration has.
-
-    The function applies both configurations to ``alerts``, and compares which alert inhibits which. So the
-    user's inhibit rules can be written in any form.
-    """
-    example = parse_routing(alertmanager_text())
-    lacking = example.inhibitions(alerts) - routing.inhibitions(alerts) if example else set()
-    sent = {each["alertname"] for each in alerts if routing.routes_of(each)}
-    if pairs := sorted(pair for pair in lacking if sent.issuperset(pair)):
-        source, target = pairs[0]
-        yield (
-            "one incident can send several notifications: Alertmanager lacks inhibit rules, "
-            f"such as {source} for {target}. Copy inhibit_rules from deploy/alertmanager/alertmanager.yml, "
-            "or load the rules of 'raft-exporter rules --without-inhibition'"
-        )
-
-
-def _early_tickets(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Yield a warning for each route that sends tickets (warning alerts) with a ``group_wait`` below 30 s.
-
-    This matters for the rules from ``rules --without-inhibition``. At the start of an incident, a ticket can
-    fire briefly, until the sidecars have confirmed the critical alert. With a short ``group_wait``,
-    Alertmanager sends that ticket, and the incident causes two notifications.
-    """
-    tickets = _tickets(alerts)
-    waits = {(route.receiver, route.group_wait) for each in tickets for route in routing.routes_of(each)}
-    for receiver, wait in sorted(waits):
-        if _UNDER_30_SECONDS.fullmatch(wait):
-            yield (
-                f"one incident can send several notifications: tickets wait only {wait} for its page. "
-                f"Set group_wait to 30s for the severity warning in Alertmanager's route to {receiver}"
-            )

@@ -11,7 +11,6 @@ from msgspec import Struct
 from raft_exporter.cli.alert_path.fit import LoadedRules
 from raft_exporter.cli.alert_path.scraping import Target
 from raft_exporter.cli.alert_path.server import HttpServer
-from raft_exporter.cli.without_inhibition import need_inhibition
 from raft_exporter.health.checks.node import TEST_ALERT
 
 _T = TypeVar("_T")
@@ -124,7 +123,7 @@ class Prometheus(HttpServer):
         """Return the alert rules of raft-exporter that Prometheus has loaded."""
         labels = {rule.name: rule.labels or {} for rule in self._rules() if rule.name.startswith("Raft")}
         queries = self._queries()
-        return LoadedRules(labels, _identity(queries), need_inhibition(queries))
+        return LoadedRules(labels, _identity(queries))
 
     def files_with_recording_rules(self) -> list[str]:
         """Return the loaded files that have the recording rules of version 0.10.0.

@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import warnings
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from typing import Any, Final, TypeAlias
 
@@ -129,23 +129,6 @@ class ConfiguredInhibitRule(Struct):
         """Return whether an alert matches the target side of the rule."""
         return _selects(alert, self.target_matchers, self.target_match, self.target_match_re)
 
-    def pairs(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Apply this rule to ``alerts``, and return a pair of names for each inhibition.
-
-        Each pair has the name of the inhibiting alert, and then the name of the inhibited alert.
-        """
-        as_source = self.source_matchers, self.source_match, self.source_match_re
-        sources = [each for each in alerts if _selects(each, *as_source)]
-        targets = [each for each in alerts if self.targets(each)]
-        return {
-            (source["alertname"], target["alertname"])
-            for source in sources
-            for target in targets
-            if all(source.get(name, "") == target.get(name, "") for name in self.equal)
-            # Alerts that match both sides do not inhibit each other.
-            and not (source in targets and target in sources)
-        }
-
 
 class Routing(Struct):
     """The configuration of an Alertmanager. The methods that take alerts can raise UnreadableMatcherError."""
@@ -170,13 +153,6 @@ class Routing(Struct):
         """Return the routes that send a notification for an alert."""
         integrations = self.integrations()
         return [each for each in self.route.ends(alert, _DEFAULTS) if integrations.get(each.receiver)]
-
-    def inhibitions(self, alerts: Sequence[AlertLabels]) -> set[tuple[str, str]]:
-        """Apply all inhibit rules to ``alerts``, and return a pair of names for each inhibition.
-
-        Each pair has the name of the inhibiting alert, and then the name of the inhibited alert.
-        """
-        return {pair for rule in self.inhibit_rules for pair in rule.pairs(alerts)}
 
 
 def parse_routing(text: str) -> Routing | None:

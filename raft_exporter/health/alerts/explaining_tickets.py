@@ -1,6 +1,6 @@
 """Finds the ticket that explains a page better than the page itself.
 
-A page inhibits the tickets about its members, so the operator never sees their advice. If a ticket knows
+A page covers the tickets about its members, so the operator never sees their advice. If a ticket knows
 more, such as that the missing voter has a full disk, ``notifications.py`` puts its cause and step into the
 page.
 """

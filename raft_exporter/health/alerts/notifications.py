@@ -2,7 +2,7 @@
 
 This module adds the title, text and first step to each problem. It also marks the problems that are muted,
 that wait for a restart, or that are a consequence of another one. This module runs after the verdict, so it
-changes no fact. ``prometheus_series.py`` and the views read the result.
+changes no fact. ``open_alerts.py`` and the views read the result.
 
 Each sidecar writes the texts itself, because a report has only the names of checks and causes. So no text
 from another host reaches a notification.
@@ -10,7 +10,7 @@ from another host reaches a notification.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence, Set
+from collections.abc import Callable, Iterable, Sequence, Set
 from typing import Final, NamedTuple
 
 from msgspec import Struct
@@ -28,14 +28,20 @@ from raft_exporter.health.checks.connections import BLOCKED
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, STILL_COMMITS, enough_of
+from raft_exporter.health.checks.quorum import (
+    QUORUM_AT_RISK,
+    QUORUM_LOST,
+    STILL_COMMITS,
+    TWO_CLUSTERS,
+    enough_of,
+)
 from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
 from raft_exporter.health.history.writes import Writes
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.maintenance import all_overrides, muted_members
-from raft_exporter.health.problems.inhibition import whole_of
+from raft_exporter.health.problems.consequences import whole_of
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Absence
@@ -50,7 +56,6 @@ The advice is exported in two labels of limited length, and must fit into them.
 _FROM_PROBES: Final = {NODE_ISOLATED, PEER_OFFLINE, QUORUM_AT_RISK, QUORUM_LOST, NO_LEADER, WRITES_UNKNOWN}
 """The checks whose findings are wrong if the sidecar can't reach any Raft port."""
 _NO_RECORD: Final = Writes()
-_RETURNING: Final = {None, Absence.RECOVERING, Absence.CATCHING_UP}
 _CANT_TELL: Final[dict[WhyCantTell | None, str]] = {
     WhyCantTell.SOURCE_LOST: "has lost the source that shows it",
     WhyCantTell.INTERNAL_ERROR: "has an internal error",
@@ -123,7 +128,6 @@ def notices_of(
                         with_texts,
                         muted=is_muted or _introduced(problem, sidecar).is_muted,
                         waits_for=wait_of(problem),
-                        is_rejoining=_is_rejoining(problem, verdict),
                         last_failure_at=_last_failure_at(problem, verdict, state),
                     )
                 )
@@ -147,9 +151,7 @@ def _from_afar(problem: Problem) -> Problem:
     """
     if problem.check not in _FROM_PROBES:
         return problem
-    return replace(
-        problem, title=ONLY_API, summary=ONLY_API, text="", lasting_text="", effect="", step=MOVE_SIDECAR
-    )
+    return replace(problem, title=ONLY_API, summary=ONLY_API, text="", effect="", step=MOVE_SIDECAR)
 
 
 def _with_count(problem: Problem, verdict: Verdict) -> Problem:
@@ -185,7 +187,7 @@ def worded(
     problem: Problem,
     state: ClusterState,
     sidecar: SidecarStatus,
-    others: Iterable[Problem] = (),
+    others: Sequence[Problem] = (),
     silent: Set[str] = frozenset(),
     *,
     writes: Writes = _NO_RECORD,
@@ -230,6 +232,7 @@ def worded(
         history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}" if len(step) <= _LONG_STEP else step
+    step = _step_about_data(problem, others, about) or step
     introduced = _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED and problem.blocks_writes:
         detail = "The write probes still fail."
@@ -248,11 +251,22 @@ def worded(
         title=joined(effect, what.text, explanation),  # a phone shows only the beginning
         summary=joined(history, explanation, detail),
         text=detail,
-        lasting_text=detail,
         effect=joined(effect) if check.affects_writes else "",
         step=for_system(step, sidecar.instance),
         part_of=None,
     )
+
+
+def _step_about_data(
+    page: Problem, others: Iterable[Problem], about: Callable[[Problem], TemplateContext]
+) -> str:
+    """Return the first step of ``two_clusters`` for a page about an outage beside it. Otherwise, empty.
+
+    The usual advice for an outage, such as a recovery, can destroy the writes of one of the two clusters.
+    """
+    found = (each for each in others if each.check is TWO_CLUSTERS and each.phase is not Phase.PENDING)
+    split = next(found, None) if page.check.is_about_writes else None
+    return split.check.step_for(split.cause, about(split)) if split else ""
 
 
 def _unless_refuted(problem: Problem, state: ClusterState, writes: Writes) -> Problem:
@@ -362,7 +376,7 @@ def with_writes(problem: Problem, verdict: Verdict, size: int) -> Problem:
     sentence = "" if problem.phase is Phase.PENDING else about_writes(verdict, size)
     text = joined(problem.text, sentence)
     if verdict.writes.work:
-        return replace(problem, text=text, lasting_text=text, effect=str(WriteEffect.STILL_WORK))
+        return replace(problem, text=text, effect=str(WriteEffect.STILL_WORK))
     return replace(problem, text=text)
 
 
@@ -391,7 +405,7 @@ def loss_by_isolation(
     text = problem.text if problem.cause is STILL_COMMITS else joined(in_doubt(state), problem.text)
     # Drop the cause, which is only a guess. A series without a cause has a lower value, so the Prometheus
     # rules prefer the text of a sidecar that knows the real cause.
-    problem = replace(problem, text=text, lasting_text=text, cause=None)
+    problem = replace(problem, text=text, cause=None)
     return _from_afar(problem) if reaches_only_api(state, now, is_remote=sidecar.is_remote) else problem
 
 
@@ -438,12 +452,6 @@ def _is_overridden(problem: Problem, overridden: set[str], verdict: Verdict) -> 
     if problem.check is VOTERS_MISSING:
         return bool(problem.members) and overridden.issuperset(problem.members)
     return problem.peer in overridden
-
-
-def _is_rejoining(problem: Problem, verdict: Verdict) -> bool:
-    """Return whether a problem is ``quorum_at_risk``, and all voters that it names are on their way back."""
-    voters = (verdict.voters.get(peer) for peer in problem.missing_ids or problem.members)
-    return problem.check is QUORUM_AT_RISK and all(voter and voter.absence in _RETURNING for voter in voters)
 
 
 def _last_failure_at(problem: Problem, verdict: Verdict, state: ClusterState) -> float | None:

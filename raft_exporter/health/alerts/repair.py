@@ -1,8 +1,8 @@
 """Notices the repair of an incident, which the sidecar exports as ``raft_cluster_repair``.
 
 The rules keep the last sample of a silent sidecar for some minutes, so that its alerts survive its restart.
-But such an old sample can outlast the alert that inhibits it, and Alertmanager would then send it after the
-repair. So the rules ignore old samples while another sidecar reports a repair.
+But such an old sample would keep an alert open for minutes after the repair, and so hide the next incident.
+So the rules ignore old samples while another sidecar reports a repair.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alert_timers import PAGE_RANGE
 from raft_exporter.health.checks.check import SETTLES_IN, HealthCheck, Key
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.inhibition import INHIBITABLE, INHIBITING
+from raft_exporter.health.problems.consequences import CAUSES, CONSEQUENCES
 from raft_exporter.health.verdict.verdict import Verdict
 
 
@@ -35,10 +35,10 @@ def ending_repair(check: HealthCheck) -> Repair | None:
     another sidecar reports this repair. For ``quorum_at_risk``, the failure tolerance must be back. For other
     checks, it is enough that writes work.
 
-    The result is None if no other alert can inhibit the check's alert. Its rule then takes no notice of
-    repairs.
+    The result is None if no other problem can explain that of the check, so that a repair says nothing about
+    it.
     """
-    if check.name not in INHIBITABLE:
+    if check.name not in CONSEQUENCES:
         return None
     return Repair.TOLERANCE if check is QUORUM_AT_RISK else Repair.WRITES
 
@@ -47,7 +47,7 @@ class Repairs:
     """Remembers when this sidecar last saw each kind of repair.
 
     A repair means that writes work, and that a problem has just ended at this or another sidecar. Only
-    problems whose alerts can inhibit other alerts count, such as ``quorum_lost``.
+    problems that can explain other problems count, such as ``quorum_lost``.
     """
 
     def __init__(self) -> None:
@@ -69,7 +69,7 @@ class Repairs:
         their alerts again.
         """
         reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
-        has_ended = any(name in INHIBITING for name, _ in (*ended, *reported))
+        has_ended = any(name in CAUSES for name, _ in (*ended, *reported))
         self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
         # ``alone`` means that this sidecar finds no majority, and lacks the others' reports. It then stops
         # exporting the alerts about the cluster, so only the old samples of the silent sidecars can keep

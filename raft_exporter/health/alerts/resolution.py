@@ -3,8 +3,7 @@
 Alertmanager sends a resolved alert with the texts that it last fired with. So the sidecar exports this text
 in a separate label while it holds the series, and receivers show it only for a resolved alert.
 
-``prometheus_series.py`` asks this module for the text of each series that has ended. The length of an outage
-comes from the record of writes.
+The length of an outage comes from the record of writes.
 """
 
 from __future__ import annotations
@@ -14,9 +13,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.alerts.series import AlertSeries
+from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.checks import causes, past_summary
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.leader import RECURRING
+from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.history.outages import Outage
 from raft_exporter.health.inputs.durations import exactly, rounded_up
@@ -37,14 +40,28 @@ _UNNOTICED: Final = 5.0
 """Seconds that are added to the estimated length of an outage: the sidecars can miss its start and end."""
 
 
+def with_resolution(series: AlertSeries, inputs: CheckInput, verdict: Verdict) -> AlertSeries:
+    """Return an open alert with the text that is true if it ends now."""
+    # Two alerts can end without being held, so they need their text from the start: the test alert, and a
+    # page that says that writes may stop. A new page replaces the second when they do.
+    if series.problem.check is TEST_ALERT:
+        return series._replace(resolution=TEST_ENDED)
+    if not series.has_ended:
+        return series._replace(resolution=NO_ALL_CLEAR if series.told.gravity == Gravity.MAY_STOP else "")
+    resolution = resolution_of(series.problem, series.since, inputs, verdict)
+    is_repaired = bool(resolution and verdict.writes.work)
+    weight = Weight(series.weight.level, TextRank.REPAIRED) if is_repaired else series.weight
+    return series._replace(resolution=resolution, weight=weight)
+
+
 def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdict: Verdict) -> str:
     """Return the text of the resolved notification for a problem. Empty without evidence of a repair.
 
     ``alerted_at`` is when the problem's notification began.
     """
     check = problem.check
-    # While writes are not known to work, only an alert about writes gets a text. Any other alert may be about
-    # to be inhibited. Its resolved notification is then sent much later, when the text is out of date.
+    # While writes are not known to work, only an alert about writes gets a text. The text of any other alert
+    # would read like good news in the middle of an outage.
     if not verdict.writes.work:
         last_word = WriteEffect.UNKNOWN if verdict.writes.work is None else NO_ALL_CLEAR
         return str(last_word) if check.is_about_writes and not verdict.alone else ""

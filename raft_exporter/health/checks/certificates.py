@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import expires_soon
 from raft_exporter.health.checks.check import (
     Cause,
+    CheckDelivery,
     CheckDetection,
     CheckInput,
     Finding,
@@ -125,4 +126,5 @@ SIDECAR_CERTIFICATE: Final[HealthCheck] = HealthCheck(
     subject=Subject.NODE,
     causes=(_SERVED, _SERVED_EXPIRED, *_URGENT, *_URGENT.values()),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
+    delivery=CheckDelivery(is_shared=True),
 )

@@ -108,11 +108,9 @@ class CheckInput:
     other_outage_at: float = NEVER
     """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
     outage_page_at: float = NEVER
-    """When the page about an outage was last open. That page outlasts its problem by 20 s or more."""
-    has_page: bool = False
-    """Whether any page is open."""
+    """When the page about an outage was last open. That page outlasts its problem by a minute."""
     doubts_writes: bool = False
-    """Whether the check ``writes_unknown`` fired at the last update."""
+    """Whether the check ``writes_unknown`` fired at the last update, and had an alert."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -384,7 +382,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
 class CheckDelivery(Struct, frozen=True, kw_only=True):
     """How the alert of a check differs from the usual one, in its text or in the time for which it fires.
 
-    Which other alerts it inhibits is not here, but in ``problems/inhibit_rules.py``.
+    Which other problems it covers is not here, but in ``alerts/gravity.py``.
     """
 
     omits_writes_sentence: bool = False
@@ -393,14 +391,11 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
     That sentence would contradict or repeat the summary.
     """
     is_held: bool = True
-    """Whether the alert is still exported for a while after the problem has ended.
+    """Whether the alert is still exported for a while after the problem has ended."""
+    is_shared: bool = False
+    """Whether the alert about one member covers the same problem of the others, because the repair is one.
 
-    ``alerts/prometheus_series.py`` decides for how long.
-    """
-    held_longer: int = 0
-    """Additional seconds for which this check's alert is still exported after its problem has ended.
-
-    They are added to the usual time, ``HELD``.
+    For example, the sidecars share their token.
     """
     keep_firing: int = 0
     """The ``keep_firing_for`` in the check's alert rule, in seconds."""

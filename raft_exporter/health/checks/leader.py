@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from itertools import chain, islice
-from math import inf
 from typing import Final
 
 from msgspec.structs import replace
@@ -393,11 +392,7 @@ def _unserved(inputs: CheckInput) -> Iterator[Finding]:
             cause = _API_DOWN
         # ``since`` moves forward each time the server answers. A growing ``progress`` restarts the wait until
         # the problem fires. So the problem fires only if the server answers nothing for the whole wait.
-        finding = Finding(peer=own.server.id, since=since, progress=since, cause=cause)
-        # On a very slow disk, the API pauses for many seconds, and yet completes the writes. That is no
-        # further fault if RaftWritesUnknown has paged for those late writes.
-        is_told = inputs.doubts_writes and inputs.writes.probes.late is not None
-        yield finding._replace(extra_wait=inf) if is_told else finding
+        yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
 
 
 def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:

@@ -383,8 +383,8 @@ PEER_UNREACHABLE: Final = HealthCheck(
 def _follower_lagging(inputs: CheckInput) -> Iterator[Finding]:
     """If this node leads, yield the followers that stay behind, or take too long for a snapshot.
 
-    If writes take so long that they page, all followers can be far behind. So after an outage that has paged,
-    a follower gets ``CATCH_UP_TIME`` before its lag opens a ticket.
+    If writes take so long that they page, all followers can be far behind. That page may be a suspicion,
+    which covers no ticket. So a follower gets ``CATCH_UP_TIME`` after it, before its lag is a problem.
     """
     state = inputs.state
     if state.role(inputs.now) is not Role.LEADER:

@@ -18,6 +18,8 @@ from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import CheckInput, Finding, Need
 from raft_exporter.health.inputs.profile import Profile
 
+_SIDECAR_RESTARTS: Final = 15.0
+"""Seconds within which a sidecar that was restarted reports again."""
 _RECENT: Final = 30.0
 """Seconds for which evidence from a source counts as recent. Every source reports more often than that."""
 _PROBE_ALL: Final = "let the sidecar probe the Raft port of each member, with probe.tls if it uses TLS"
@@ -64,6 +66,17 @@ def _has_leaders_report(inputs: CheckInput) -> bool:
     return state.has_just_woken(inputs.now) or all(
         member.sidecar_at == NEVER for member in state.members.values()
     )
+
+
+def has_lost_its_sidecar(state: ClusterState, leader: str | None, now: float) -> bool:
+    """Return whether the leader's sidecar has reported before, and is now silent for longer than a restart.
+
+    Only that sidecar notices that the leader hangs. To the others, such a cluster looks idle.
+    """
+    member = state.members.get(leader or "")
+    if member is None or member is state.own or member.sidecar_at == NEVER:
+        return False
+    return now - max(member.sidecar_at, state.woke_at) >= _SIDECAR_RESTARTS
 
 
 def _commits(inputs: CheckInput) -> bool:

@@ -76,7 +76,7 @@ NODE_ISOLATED: Final = HealthCheck(
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, member_is_out=True),
     delivery=CheckDelivery(
-        # If this ticket were still exported after its problem, it would outlast the page that inhibits it,
+        # If this ticket were still exported after its problem, it would outlast the page that suppresses it,
         # and be sent after the repair.
         is_held=False,
     ),
@@ -417,6 +417,7 @@ SOURCE_DOWN: Final = HealthCheck(
     ),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),
+    delivery=CheckDelivery(is_shared=True),
 )
 
 
@@ -487,6 +488,7 @@ TOKEN_REFUSED: Final = HealthCheck(
     subject=Subject.NODE,
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),
+    delivery=CheckDelivery(is_shared=True),
 )
 
 
@@ -508,6 +510,7 @@ TOKEN_EXPIRING: Final = HealthCheck(
     condition=_token_expiring,
     subject=Subject.NODE,
     detection=CheckDetection(ends_with_sidecar=True),
+    delivery=CheckDelivery(is_shared=True),
 )
 
 
@@ -604,6 +607,7 @@ STATE_UNKNOWN: Final = HealthCheck(
         # fires. If the series were still exported when RaftExporterDown ends, the alert would start then,
         # after the repair.
         is_held=False,
+        is_shared=True,
     ),
 )
 

@@ -247,8 +247,8 @@ QUORUM_LOST: Final = HealthCheck(
     causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), *connections.OF_NETWORK, STILL_COMMITS),
     meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
-        # Sidecars that start during the repair can find further problems for a moment. This page keeps firing
-        # for 15 s more, so that it still inhibits their alerts.
+        # A sidecar that is alone can find further problems during the repair. This page keeps firing for 15 s
+        # after its series, so that it still inhibits their alerts.
         keep_firing=15,
     ),
 )
@@ -294,12 +294,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     subject=Subject.MEMBER,
     causes=(_BOOTSTRAPPED, _RECOVERED),
     detection=CheckDetection(one_sidecar=True, warm_up=20.0),
-    delivery=CheckDelivery(
-        omits_writes_sentence=True,
-        # This page inhibits RaftQuorumAtRisk, and must end after it, or Alertmanager would send that page.
-        # RaftQuorumAtRisk ends only when the server from the separate cluster has rejoined, and votes again.
-        held_longer=45,
-    ),
+    delivery=CheckDelivery(omits_writes_sentence=True, is_shared=True),
 )
 DEPARTED: Final = Cause(
     "departed",

@@ -88,7 +88,13 @@ _NO_COMMIT_SEEN: Final = Cause(
     "knowing the cause.",
     "The sidecars can't check them, and no commit was seen for a minute.",
 )
-SEE_LEADER: Final = (_TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMIT_SEEN)
+_LEADER_UNWATCHED: Final = Cause(
+    "leader_unwatched",
+    "Try a write. If it fails, check the disks of {member} with df and iostat -x 1. Then start the sidecar "
+    "there, and run raft-exporter doctor. Do not restart a server without knowing the cause.",
+    "The leader's sidecar is silent, and no commit was seen for a minute.",
+)
+SEE_LEADER: Final = (_LEADER_UNWATCHED, _TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMIT_SEEN)
 """The causes that can occur while the sidecar sees a leader."""
 
 
@@ -102,25 +108,26 @@ def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the reasons to doubt writes for a sidecar whose token is not rejected.
 
     If the record of writes had proof before, it has lost a source, and the cause does not matter. For
-    example, the leader's sidecar dies, and then its disk hangs. That doubt adds nothing to another page.
+    example, the leader's sidecar dies, and then its disk hangs.
     """
     yield from _sees_no_leader(inputs)
-    if inputs.writes.unproven.was_proven and _sees_no_commit(inputs, is_covered=inputs.has_page):
-        yield _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN))
+    if inputs.writes.unproven.was_proven and _sees_no_commit(inputs):
+        finding, leader = _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN)), inputs.leader.id or ""
+        is_unwatched = leader and inputs.writes.latest.inference.is_blind
+        yield finding._replace(cause=_LEADER_UNWATCHED, members=(leader,)) if is_unwatched else finding
 
 
 def _with_rejected_token(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the reasons to doubt writes for a sidecar whose token is rejected.
 
     While commits are seen, the cluster works, and the ticket about the token is enough. After a minute
-    without one, the problem fires at once: a further wait would overrule the other sidecars meanwhile. It
-    fires even beside a page that is not about an outage, because it has a step of its own.
+    without one, the problem fires at once: a further wait would overrule the other sidecars meanwhile.
     """
     inference, is_overdue = inputs.writes.latest.inference, inputs.writes.unproven.is_overdue
     if inputs.now - inference.committed_at >= OVERDUE_AFTER:
         for finding in _sees_no_leader(inputs):
             yield finding._replace(raise_after=0.0) if is_overdue else finding
-    if inference.is_blind and _sees_no_commit(inputs, is_covered=inputs.outage_is_named):
+    if inference.is_blind and _sees_no_commit(inputs):
         yield _since_last_commit(inputs, _why_blind(inputs))
 
 
@@ -139,15 +146,17 @@ def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
         )
 
 
-def _sees_no_commit(inputs: CheckInput, *, is_covered: bool) -> bool:
+def _sees_no_commit(inputs: CheckInput) -> bool:
     """Return whether the record of writes has said "unknown" for a minute, without any commit.
 
     That matters only if the sidecar has lost a source, because an idle cluster then looks like one whose
-    leader hangs. The problem does not begin while another page covers it (``is_covered``). Once it fires, a
-    single commit does not end it.
+    leader hangs. The problem does not begin while another check names the outage. Once it has paged, a single
+    commit does not end it.
     """
     unproven = inputs.writes.unproven
-    return (unproven.is_overdue and not is_covered) or (unproven.was_overdue and inputs.doubts_writes)
+    if inputs.doubts_writes:
+        return unproven.was_overdue
+    return unproven.is_overdue and not inputs.outage_is_named
 
 
 def _since_last_commit(inputs: CheckInput, finding: Finding) -> Finding:
@@ -226,7 +235,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     condition=_writes_unknown,
     causes=(
         *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
-        *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, *_REJECTED_CERTIFICATES),
+        *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, _LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
     ),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),

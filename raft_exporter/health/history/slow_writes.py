@@ -10,7 +10,6 @@ from collections import deque
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.alert_timers import GROUP_WAIT
 from raft_exporter.health.history.write_periods import MAX_GAP, SAMPLE_INTERVAL
 from raft_exporter.health.history.writes import Writes, WriteState
 
@@ -43,7 +42,7 @@ class SlowWrites:
         """When the slow writes began. None while they are no problem."""
         self._window: deque[_Stretch] = deque()
         self._quick: deque[float] = deque(maxlen=round(_USUAL / SAMPLE_INTERVAL))
-        self._counted_until = self._raised_at = self._paged_at = NEVER
+        self._counted_until = self._paged_at = NEVER
 
     @property
     def latency(self) -> float | None:
@@ -77,11 +76,11 @@ class SlowWrites:
     def update(self, writes: Writes, *, paged_at: float) -> None:
         """Count the latest entry of the record of writes. ``paged_at`` is when an outage last paged.
 
-        A ticket that Alertmanager has already sent stays during the outage, because its end would be false
-        good news. The first quick write then ends it. A younger ticket is withdrawn.
+        The problem stays during an outage, because its end would be false good news. The first quick write
+        then ends it.
         """
         now, passed, self._paged_at = writes.at, writes.at - self._counted_until, paged_at
-        if not writes.probes.is_on or 0 <= paged_at - self._raised_at < GROUP_WAIT:
+        if not writes.probes.is_on:
             self.since = None
         if not writes.probes.is_on or passed < SAMPLE_INTERVAL:
             return
@@ -99,7 +98,7 @@ class SlowWrites:
         if seconds <= _STILL_SLOW * sum(each.seconds for each in self._window):
             self.since = None
         elif self.since is None and seconds >= SLOW_FOR and writes.state is WriteState.SLOW:
-            self.since, self._raised_at = slow[0].at - slow[0].seconds, writes.at
+            self.since = slow[0].at - slow[0].seconds
 
 
 def _stretch(writes: Writes, seconds: float) -> _Stretch | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.history.writes import Writes
+from raft_exporter.health.history.writes import RECENT_COMMIT, Writes
 
 OVERDUE_AFTER: Final = 60.0
 """Seconds without a commit after which writes of an unknown state need a person."""
@@ -55,7 +55,9 @@ class UnprovenWrites:
         now = self._now = writes.at
         sees_work = writes.probes.work or (bool(writes.work) and not writes.inference.is_blind)
         self._could_tell |= bool(writes.work)
-        self.was_proven |= writes.probes.work or writes.inference.has_proof_of_work
+        # A new sidecar needs some seconds to notice that a source has never worked.
+        is_proof = writes.inference.has_proof_of_work and now - woke_at >= RECENT_COMMIT
+        self.was_proven |= writes.probes.work or is_proof
         if sees_work:
             self._overdue_at = NEVER
         # Failing probes page by themselves only if the leader is known, and that can need the token.

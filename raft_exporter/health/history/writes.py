@@ -71,7 +71,7 @@ class Inference(Struct, frozen=True, kw_only=True):
     refutes_lost_quorum: bool = False
     """Whether entries are committed, although too few voters answer. See ``verdict/quorum_proof.py``."""
     is_blind: bool = False
-    """Whether a rejected token keeps the sidecars from noticing a leader that hangs."""
+    """Whether the sidecars would miss a leader that hangs: its sidecar is gone, or the token is rejected."""
     committed_at: float = NEVER
     """The last sign of a commit that this sidecar's node has given."""
 

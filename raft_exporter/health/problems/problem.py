@@ -94,8 +94,6 @@ class Problem(Struct, frozen=True, kw_only=True):
     """What is wrong, with the details that this sidecar knows."""
     text: str = ""
     """What a notification says between its title and its advice: the details, and whether writes work."""
-    lasting_text: str = ""
-    """The ``text`` without a sentence that writes fail, for an alert that may be sent after the repair."""
     effect: str = ""
     """The sentence about writes, as the record of writes confirms it."""
     step: str = ""
@@ -103,8 +101,6 @@ class Problem(Struct, frozen=True, kw_only=True):
     muted: bool = False
     waits_for: float = 0.0
     """The seconds until the problem notifies. It waits because its members may only be restarting."""
-    is_rejoining: bool = False
-    """For ``quorum_at_risk``: whether all the voters that it names are on their way back."""
     last_failure_at: float | None = None
     """For a ``quorum_at_risk`` that rests only on past failures: when one of its voters last went offline.
 
@@ -115,7 +111,7 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     # The fields in this group are set by the ledger, which tracks each problem until it is resolved.
     notified_at: float | None = None
-    """When the problem first notified. If it returns soon after its end, it keeps that time."""
+    """When the problem's own alert began. None if it has none, as when another alert covers it."""
     resolved_at: float = 0.0
     replaced_by: str = ""
     """For a problem that has ended without a repair: the name of the check that has taken its place."""
@@ -144,7 +140,7 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     @property
     def notifies(self) -> bool:
-        """Whether the problem sends its own notification: it is not muted, waiting, or part of another."""
+        """Whether the problem may get its own alert: it is not muted, waiting, or part of another."""
         return not (self.muted or self.waits_for) and self.part_of is None
 
     def alerted_for(self, until: float) -> float | None:

@@ -86,7 +86,7 @@ def infer(
         claimed_at=claimed_at,
         spared_since=spared_since,
         refutes_lost_quorum=refutes_lost_quorum,
-        is_blind=_is_blind(state, vote),
+        is_blind=_is_blind(state, vote) or _is_leader_unwatched(vote),
         committed_at=_committed_at(state),
     )
 
@@ -128,6 +128,13 @@ def _committed_at(state: ClusterState) -> float:
     node = state.node
     age = node.status.commit_age if node.status else None
     return max(node.committed_at, NEVER if age is None else node.status_at - age)
+
+
+def _is_leader_unwatched(vote: Vote) -> bool:
+    """Return whether the leader's sidecar does not report here, and some sidecar knows that it once did."""
+    return vote.leader not in vote.fresh and any(
+        each.assessment.misses_leader for each in vote.fresh.values()
+    )
 
 
 def _is_blind(state: ClusterState, vote: Vote) -> bool:

@@ -20,7 +20,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.inhibition import is_form
+from raft_exporter.health.problems.consequences import is_form
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import lacks_node_source
 from raft_exporter.health.verdict.vote import Vote
@@ -30,7 +30,6 @@ _KEPT: Final = 120.0
 """Seconds for which a resolved problem is remembered.
 
 An alert keeps firing for a while after its problem is resolved, and this time is long enough to cover that.
-The longest case is ``two_clusters``, whose alert fires for ``HELD`` (60 s) plus 45 s.
 """
 
 
@@ -123,20 +122,15 @@ class Ledger:
         empty if the sidecar can judge.
         """
         before = self.fired
-        recorded = (self.resolved | before).values()
-        notified = {
-            problem.key: problem.notified_at for problem in recorded if problem.notified_at is not None
-        }
-        self.open = {
-            problem.key: replace(
-                problem, notified_at=notified.get(problem.key, now if problem.notifies else None)
-            )
-            for problem in agreed
-        }
-        self.pending_or_suspected = {
-            problem.key: replace(problem, notified_at=notified.get(problem.key))
-            for problem in pending_or_suspected
-        }
+        notified = {key: problem.notified_at for key, problem in before.items() if problem.notified_at}
+
+        def recorded(problems: Sequence[Problem]) -> dict[Key, Problem]:
+            return {
+                each.key: replace(each, notified_at=notified.get(each.key, each.notified_at))
+                for each in problems
+            }
+
+        self.open, self.pending_or_suspected = recorded(agreed), recorded(pending_or_suspected)
         fired = self.fired
         ended = [key for key in before if key not in fired]
         self.resolved |= {key: replace(before[key], phase=Phase.RESOLVED, resolved_at=now) for key in ended}

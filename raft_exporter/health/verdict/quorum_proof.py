@@ -23,7 +23,7 @@ def refutes_lost_quorum(state: ClusterState, probes: ProbedWrites, now: float) -
     left the state ``online`` at least 2 s before the commit. For example, n2 and n3 are offline from 10 s. A
     commit at 11 s proves nothing, and one at 13 s proves a quorum until 28 s.
     """
-    # Vault's commit index also counts the entries that wait for a majority, and a state machine can still be
+    # Some commit indexes also count the entries that wait for a majority, and a state machine can still be
     # applying old entries. So only both indexes together show a commit.
     at_node = min(state.node.committed_at, state.node.applied_at)
     committed_at = max(at_node, probes.worked[1] if probes.worked else NEVER)

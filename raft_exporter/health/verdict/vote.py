@@ -13,7 +13,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Report, Sign
+from raft_exporter.cluster.evidence import Report, Sign, Told
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import MAX_REPORTERS, ReceivedReport
@@ -288,10 +288,10 @@ class Vote:
 
         return min((at(self.recent[reporter]) for reporter in problem.sidecars), default=0.0)
 
-    @property
-    def inhibiting(self) -> set[Key]:
-        """The alerts that any sidecar raises at present, and that can inhibit other alerts."""
-        return {key for received in self.recent.values() for key in received.assessment.inhibiting}
+    def told_besides(self, own: str | None) -> list[Told]:
+        """Return the open alerts of the other sidecars. ``own`` is the id of this one's node."""
+        others = (received for peer, received in sorted(self.recent.items()) if peer != own)
+        return [alert for received in others for alert in received.assessment.told]
 
     def has_passed(self, problem: Problem) -> bool:
         """Return whether a sidecar that would detect a problem reports that the problem does not exist."""

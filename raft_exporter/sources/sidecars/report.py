@@ -51,6 +51,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     StepTimes,
     Suffrage,
+    Told,
     UnverifiedProblem,
     WriteProbeState,
 )
@@ -157,6 +158,7 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
     ReportedVoter: ("_Voter", {"peer": "id"}),
     ReportedOverride: ("_Override", {"peer": "id"}),
     UnverifiedProblem: ("_Problem", {}),
+    Told: ("_Told", {}),
     ReportedAbsence: ("_Absence", {"peer": "id", **_in_seconds("age", "back_for")}),
     ReportedGap: ("_Gap", {"peer": "id", **_in_seconds("age")}),
     WriteProbeState: ("_WriteProbe", _in_seconds("lasted", "worked", "took", "late")),
@@ -384,8 +386,14 @@ def _for_0_10_0(assessment: Assessment) -> Assessment:
     - The key ``blind`` also lists the checks in ``unsure``. This version reads both forms.
     - The key ``leaderless`` is sent even if it is false. Without it, 0.10.0 drops the sender's signs. So the
       assessment must not be encoded with ``omit_defaults``.
+    - The keys ``covering`` and ``departed`` have the open alerts, and the voters in their label ``missing``.
     """
-    return replace(assessment, abstains=tuple(sorted({*assessment.abstains, *assessment.cant_tell})))
+    return replace(
+        assessment,
+        abstains=tuple(sorted({*assessment.abstains, *assessment.cant_tell})),
+        covering=tuple(each.key for each in assessment.told),
+        departed=tuple(peer for each in assessment.told for peer in each.missing),
+    )
 
 
 def _on_wire(value: Any) -> Any:
@@ -410,7 +418,7 @@ def _ids_in(row: Any) -> tuple[str, ...]:
         return row[:1]
     if isinstance(row, UnverifiedProblem):
         return *row.members, *row.sidecars, *row.missing
-    return (row.peer,)
+    return tuple(filter(None, (row.peer, *row.missing))) if isinstance(row, Told) else (row.peer,)
 
 
 def _decode_assessment(received: _Assessment | None) -> Assessment | None:
@@ -418,10 +426,12 @@ def _decode_assessment(received: _Assessment | None) -> Assessment | None:
         return None
     assessment = msgspec.convert(received, Assessment, from_attributes=True)
     rows = (*assessment.voters, *assessment.signs, *assessment.cant_tell_members, *assessment.unverified)
-    _check_ids(*{peer for row in rows for peer in _ids_in(row)})
+    _check_ids(*{peer for row in (*rows, *assessment.told) for peer in _ids_in(row)})
     return replace(
         assessment,
         abstains=tuple(sorted(set(assessment.abstains) - set(assessment.cant_tell))),
+        covering=(),
+        departed=(),
         overrides=tuple(
             replace(override, author=_text_or_empty(override.author), reason=_text_or_empty(override.reason))
             for override in assessment.overrides

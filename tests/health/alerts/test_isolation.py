@@ -6,8 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration
-from raft_exporter.health.alert_timers import OUTAGE_HELD
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP
+from raft_exporter.health.alerts.series import LAST_STEP
 from raft_exporter.health.checks.quorum import enough_of
 from raft_exporter.health.inputs.durations import rounded_up
 from tests.cluster.story import N1, N2
@@ -81,7 +80,7 @@ def test_the_page_of_an_outage_keeps_its_step_and_awaits_the_election():
     sidecars.dead = set()
     held = sidecars.run(16)["n1"].health.exported.series[LOST]
     assert ("doctor on n2" in held.problem.text, held.problem.step) == (True, LAST_STEP), held.problem.text
-    assert held.last_doubt == sidecars.now < held.fired_at + OUTAGE_HELD
+    assert held.ends_at == sidecars.now + 45 > held.fired_at + 45
     assert resolutions(without(sidecars, seconds=8), *LOST) == {
         "Writes work again, after less than a minute. All voters work."
     }

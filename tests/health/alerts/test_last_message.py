@@ -2,45 +2,20 @@
 
 import pytest
 
-from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Reader
-from lab.delivery.setups import FASTEST, SETUPS, Setup, deliver
+from lab.delivery.setups import FASTEST, SETUPS, Setup
 from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
-from raft_exporter.health.alert_timers import OUTAGE_HELD
-from raft_exporter.health.alerts.prometheus_series import LAST_STEP
+from raft_exporter.health.alert_timers import HELD
 from raft_exporter.health.alerts.repair import Repair
+from raft_exporter.health.alerts.series import LAST_STEP
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.alerts.outages import resolutions, without
+from tests.health.alerts.watched import Watched
 from tests.health.sidecars import Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
-
-
-class Watched(Sidecars):
-    """Records what leaves the sidecars."""
-
-    def __init__(self, size=3):
-        self.exports, self._readers = Exports(), {}
-        super().__init__(size)
-
-    def run(self, seconds):
-        for _ in range(seconds):
-            super().run(1)
-            for node, story in self.stories.items():
-                reader = self._readers.setdefault(story.health, Reader(story.table, story.health))
-                runs = node not in self.stopped
-                self.exports.direct += reader.direct(self.now, self.now) if runs else ()
-                if self.now % SCRAPE_INTERVAL == 0:
-                    self.exports.scrapes[node][round(self.now)] = reader.scrape(self.now) if runs else None
-        return self
-
-    def heard(self, setup=FASTEST, seed=0):
-        return deliver(self.exports, setup, seed).heard
-
-    def sent(self, setup=FASTEST):
-        return [f"{each.name} {each.labels['peer']}".strip() for each in self.heard(setup) if each.firing]
 
 
 @pytest.mark.slow
@@ -97,7 +72,7 @@ def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
     sidecars.stopped, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(45).restart("n2").restart("n3")
     sidecars.blocked, sidecars.deaf, sidecars.leader = {}, set(), "n1"
-    _, end = (each for each in sidecars.run(40).heard() if each.name == LOST)
+    _, end = (each for each in sidecars.run(70).heard() if each.name == LOST)
     assert end.resolution == "Writes work again, after less than a minute. All voters work."
 
 
@@ -106,9 +81,9 @@ def test_a_page_that_follows_an_outage_does_not_say_that_writes_fail():
     sidecars = Watched()
     sidecars.dead, sidecars.leader = {"n3"}, ""
     sidecars.run(25).leader = "n1"
-    outage, risk = (each for each in sidecars.run(40).heard() if each.firing)
+    outage, risk = (each for each in sidecars.run(60).heard() if each.firing)
     assert (outage.name, risk.name) == ("RaftNoLeader", AT_RISK)
-    assert risk.description.startswith("Start n3")
+    assert risk.description.startswith("Writes still work, with 2 of 3 voters. Start n3")
 
 
 @pytest.mark.slow
@@ -119,7 +94,7 @@ def test_an_outage_is_held_from_the_end_of_the_election():
     sidecars.blocked, sidecars.dead, sidecars.leader = {}, {"n1"}, ""
     sidecars.run(5).leader = "n2"
     series = sidecars.run(5)["n2"].health.exported.series["leader_stalled", "n1"]
-    assert series.fired_at < sidecars.now - 5 <= series.held_until - OUTAGE_HELD
+    assert series.fired_at < sidecars.now - 5 <= series.ends_at - HELD
 
 
 def test_voters_that_return_without_a_leader_are_no_repair():
@@ -183,7 +158,7 @@ def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others(
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("apart", "tickets"), [(50, []), (200, ["RaftPeerOffline n3"])])
-def test_a_new_sidecar_knows_that_the_page_of_the_others_still_inhibits_a_ticket(apart, tickets):
+def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(apart, tickets):
     sidecars = without(Watched(5), "n2", "n3", seconds=40).restart("n2")
     without(without(sidecars, "n3", seconds=apart), seconds=75)
     for setup in (each for each in SETUPS if each.scrape_interval < 60):
@@ -240,7 +215,7 @@ def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, page
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
     sidecars.run(70).blocked = {}
     sidecars.leader = ""
-    assert ("no_leader", "") in sidecars.run(seconds)["n2"].health.exported.series
+    assert "no_leader" in sidecars.run(seconds)["n2"].agreed()
     sidecars.leader = "n2"
     assert sidecars.run(70).sent() == ["RaftLeaderStalled n1", *["RaftNoLeader"] * pages_again]
 

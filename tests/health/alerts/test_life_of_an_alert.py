@@ -3,7 +3,6 @@
 import re
 from pathlib import Path
 
-import pytest
 import yaml
 
 from raft_exporter.config.durations import parse_duration
@@ -19,10 +18,10 @@ def state_of(story, key):
     """Return the state of an alert, in the words of the drawing."""
     series = story.health.exported.series.get(key)
     if series is None:
-        return "pending" if key in {each.key for each in story.verdict().pending} else "no alert"
-    if series.has_ended:
-        return "held"
-    return "firing, sent" if series.is_delivered else "firing, not sent"
+        verdict = story.verdict()
+        states = {each.key: "pending" for each in verdict.pending}
+        return (states | {each.key: "covered" for each in verdict.problems}).get(key, "no alert")
+    return "held" if series.has_ended else "open"
 
 
 def test_the_example_in_architecture_has_the_real_times():
@@ -41,7 +40,7 @@ def test_the_example_in_architecture_has_the_real_times():
 
 
 def cell_state(cell):
-    return re.match(r"pending|firing, (not )?sent|held|no alert", cell or "no alert")[0]
+    return re.match(r"pending|covered|open|held|no alert", cell or "no alert")[0]
 
 
 def groups_by_alert():
@@ -53,18 +52,8 @@ def test_the_timers_assume_the_intervals_of_the_shipped_rules():
     found = groups_by_alert()
     intervals = {alert: parse_duration(group["interval"]) for alert, (group, _) in found.items()}
     assert {intervals[check.alert] for check in CHECKS} == {alert_timers.EVALUATION}
-    assert intervals["RaftExporterDown"] == alert_timers.EXPORTER_DOWN_EVALUATION
     _, no_reporters = found["RaftNoReporters"]
     too_old = int(re.search(r"timestamp\(raft_cluster_witness\) < (\d+)", no_reporters["expr"])[1])
     assert (
         too_old + intervals["RaftNoReporters"] + parse_duration(no_reporters["for"]) < alert_timers.PAGE_RANGE
     )
-
-
-@pytest.mark.parametrize("name", ["alertmanager.yml", "without-inhibition.yml"])
-def test_the_timers_assume_the_times_of_the_shipped_routes(name):
-    routes = yaml.safe_load((ROOT / "deploy/alertmanager" / name).read_text())["route"]["routes"]
-    waits = {parse_duration(route["group_wait"]) for route in routes if route["receiver"] == "ticket"}
-    assert waits == {alert_timers.GROUP_WAIT}
-    intervals = {parse_duration(route["group_interval"]) for route in routes if route["receiver"] == "pager"}
-    assert intervals == {alert_timers.GROUP_INTERVAL}

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.alerts.notifications import with_writes, worded
-from raft_exporter.health.alerts.prometheus_series import LABEL_LENGTH
+from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity, Subject

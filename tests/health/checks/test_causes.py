@@ -107,7 +107,7 @@ def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
     story.run(30.0, leading(), probe("n1"), refused("n2"), refused("n3"))
     gone = (probe(peer, Outcome.LOCAL_ERROR, None) for peer in ("n2", "n3"))
     story.run(60.0, status(Role.CANDIDATE, "", None), probe("n1"), *gone)
-    assert (story.names(), story.health.ending(story.now)) == ({"node_isolated n1"}, [])
+    assert (story.names(), story.health.ending()) == ({"node_isolated n1"}, [])
 
 
 def test_a_proxy_does_not_hide_that_the_own_node_has_ended():

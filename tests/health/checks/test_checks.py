@@ -26,6 +26,7 @@ from raft_exporter.cluster.override import IGNORE
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -191,7 +192,7 @@ def test_a_node_that_has_rejoined_exports_no_old_ticket_when_it_is_a_target_agai
     running = status(leader="n2"), probe("n2"), probe("n3")
     story.take(Configuration(servers=(N2, N3, N4), index=2))
     story.run(150.0, *running, probe("n4"))
-    assert story.health.exported.series["node_removed", "n1"].is_delivered
+    assert ("node_removed", "n1") in story.health.exported.series
     story.take(Configuration(servers=(N1, N2, N3, N4), index=3))
     story.run(155.0, *running, probe("n4"))
     assert ("node_removed", "n1") not in story.health.exported.series
@@ -450,7 +451,8 @@ def test_a_source_that_ends_is_no_missing_leader(telemetry_ends):
     assert story.run(20.0, API, LeaderHeard(), TelemetryHeard(), *ANSWERS) == []
     refused_token = replace(API, leader_id=None)
     rest = () if telemetry_ends else (LeaderHeard(), TelemetryHeard())
-    assert story.run(300.0, refused_token, *rest, *ANSWERS) == []
+    raised = story.run(300.0, refused_token, *rest, *ANSWERS)
+    assert raised == ([(82.5, "writes_unknown")] if telemetry_ends else [])
     assert leadership(story.table, story.now).exists is (None if telemetry_ends else True)
 
 
@@ -570,6 +572,10 @@ def vote(reporter, *checks, isolated=False):
     return replace(reaches(reporter, "n1", "n2", "n3"), checks=checks, isolated=isolated)
 
 
+def notifying(story):
+    return {name_of(each) for each in story.verdict().problems if each.notifies}
+
+
 @pytest.mark.parametrize(
     ("votes", "agreed"),
     [
@@ -584,7 +590,7 @@ def test_an_alert_needs_the_votes_of_most_sidecars(story, votes, agreed):
     story.run(40.0, leading(), *N3_DOWN)
     story.take(*votes)
     story.health.update(story.table, story.now)
-    assert set(map(name_of, story.verdict().notifications)) == agreed
+    assert notifying(story) == agreed
 
 
 def test_an_override_prevents_the_alerts_of_its_member(story):
@@ -592,6 +598,8 @@ def test_an_override_prevents_the_alerts_of_its_member(story):
     story.override("n3", IGNORE)
     story.sidecar = SidecarStatus(reload_failed=True)
     story.run(42.0, leading(), *N3_DOWN)
+    assert (notifying(story), story.verdict().notifications) == ({"reload_failed n1"}, ())
+    story.run(42.0 + TICKET_WAIT, leading(), *N3_DOWN)
     assert [name_of(each) for each in story.verdict().notifications] == ["reload_failed n1"]
 
 
@@ -601,6 +609,7 @@ def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_
     assert story.run(6.0, leading(), *ANSWERS, report) == []
     assert [name_of(each) for each in story.verdict().problems] == ["commit_stalled", "store_failing n2"]
     assert story.verdict().notifications == ()
+    assert not any(each.own for each in story.verdict().problems)
     assert story.health.report(story.table, story.now).checks == ()
 
 
@@ -653,7 +662,7 @@ def test_an_override_at_another_sidecar_prevents_the_alerts_of_its_member_until_
     story.run(5.0, leading(), *ANSWERS)
     story.run(6.0, leading(), *ANSWERS, Report("n3", (), muted=(("n3", seconds),)))
     story.run(60.0, leading(), *N3_DOWN)
-    assert set(map(name_of, story.verdict().notifications)) == agreed
+    assert notifying(story) == agreed
 
 
 def test_a_leader_whose_main_loop_disappears_from_its_telemetry_is_stalled(story):
@@ -806,23 +815,21 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("repaired", "tickets"), [(40.0, []), (100.0, ["peer_offline"])], ids=["brief", "long"]
-)
-def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired, tickets):
+@pytest.mark.parametrize("repaired", [40.0, 100.0], ids=["brief", "long"])
+def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     alive = (leading(), probe("n1"), probe("n2"))
     story.run(repaired, *alive, refused("n3"))
-    assert story.health.ending(story.now) == []
+    assert story.health.ending() == []
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
-    assert [each.check for each in view.ending] == ["quorum_at_risk", *tickets]
+    assert [each.check for each in view.ending] == ["quorum_at_risk"]
     assert view.ending[0].effect == WriteEffect.STILL_WORK
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.delivery.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
         assert (("quorum_at_risk", "") in story.health.exported.series) is published
     story.run(250.0, *alive, probe("n3"), every=1.0)
-    assert story.health.ending(story.now) == []
+    assert story.health.ending() == []
 
 
 def test_a_sidecar_that_only_lost_its_own_leader_does_not_say_that_the_cluster_has_none(story):

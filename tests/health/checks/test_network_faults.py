@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Outcome, WriteResult
 from raft_exporter.health.problems.folds import REPEATED
 from tests.cluster.story import examples, fetched, greeted, refused, unreachable
+from tests.health.probing import raised
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 CANT_CONNECT = "n2 can't connect to the Raft port of any other server."
@@ -183,10 +184,10 @@ def test_the_views_show_the_diagnosis_once_and_not_for_each_member(wrong_route):
     assert folds == [("quorum_at_risk", ""), *[("peer_unreachable", REPEATED)] * 2]
 
 
-def test_a_wrong_route_sends_no_ticket_before_its_page(wrong_route):
-    """Alertmanager sends a ticket after 30 s, and a scrape can delay the page by 15 s."""
-    _, began = wrong_route
-    assert began["quorum_at_risk"] - began["peer_unreachable"] < 15
+def test_a_wrong_route_sends_no_ticket_about_its_links_before_its_page(wrong_route):
+    sidecars, began = wrong_route
+    assert "peer_unreachable" in {check for check, _ in raised(sidecars)}
+    assert ("quorum_at_risk" in began, "peer_unreachable" in began) == (True, False)
 
 
 def test_a_sidecar_that_knows_a_page_only_from_reports_names_the_hosts():

@@ -106,7 +106,8 @@ def with_other_ca(system, untrusted, key=("writes_unknown", "")):
     sidecars.configure(*untrusted, api_sign=Sign.OTHER_CA, node_error="TLS", node_failure="tls").leader = ""
     for node in untrusted:
         sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
-    return sidecars.run(70)["n3"].health.exported.series[key].problem
+    health = sidecars.run(70)["n3"].health
+    return health.ledger.open.get(key) or health.exported.series[key].problem
 
 
 def test_the_page_is_about_the_servers_if_one_with_a_trusted_certificate_has_no_leader():

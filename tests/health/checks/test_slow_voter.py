@@ -7,20 +7,21 @@ import pytest
 
 from raft_exporter.health.alerts.effect import Effect
 from tests.health.alerts.raised import firing
+from tests.health.probing import raised_names
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 TICKET = "follower_lagging n3"
 
 
-def lag(sidecars, seconds, **behind):
-    """Keep the logs of members so many seconds behind. Return the alerts that fired in each second."""
+def lag(sidecars, seconds, read=raised_names, **behind):
+    """Keep the logs of members so many seconds behind. Return what ``read`` finds in each second."""
     alerts = []
     for _ in range(seconds):
         # The leader appends two entries per second.
         logs = {peer: {"last_log_index": sidecars.logs["n1"] - 2 * late} for peer, late in behind.items()}
         for node in sidecars.stories:
             sidecars.status[node] = sidecars.answers_with[node] = logs.get(node, {})
-        alerts.append(firing(sidecars.run(1)))
+        alerts.append(read(sidecars.run(1)))
         assert not any(story.health.errors for story in sidecars.stories.values())
     return alerts
 
@@ -47,6 +48,7 @@ def test_a_voter_that_stays_behind_opens_a_ticket_after_about_a_minute(size):
     for node in sidecars.stories:
         (problem,) = sidecars.view(node).health.checks
         assert re.fullmatch(r"n3 is lagging behind the leader. Its log is [56] s behind.", problem.summary)
+    assert lag(sidecars, 30, firing, n3=5)[-1] == {TICKET}
     lag(sidecars, 25)
     assert (tolerance(sidecars), effects(sidecars)) == (size // 2, {Effect.HEALTHY})
 
@@ -93,8 +95,8 @@ def test_a_lag_that_hovers_around_the_limit_is_one_problem():
 @pytest.mark.slow
 def test_the_ticket_outlasts_a_restart_of_the_leaders_sidecar():
     sidecars = busy()
-    lag(sidecars, 90, n3=5)
-    assert all(alerts == {TICKET} for alerts in lag(sidecars.restart("n1"), 100, n3=5))
+    lag(sidecars, 120, n3=5)
+    assert all(alerts == {TICKET} for alerts in lag(sidecars.restart("n1"), 100, firing, n3=5))
     assert not any(ended for _, ended in sidecars.events["n2"])
 
 
@@ -119,11 +121,12 @@ def test_a_voter_that_catches_up_after_a_restart_opens_no_ticket():
 
 @pytest.mark.slow
 def test_a_voter_that_returns_and_stays_behind_pages_first():
-    """The page inhibits the ticket, and the ticket's problem ends with the page's."""
+    """The page covers the ticket, and the ticket's problem ends with the page's."""
     sidecars = restarted()
     alerts = lag(sidecars, 170, n3=5)
     first = {name: [name in each for each in alerts].index(True) for name in ("quorum_at_risk", TICKET)}
     assert first["quorum_at_risk"] < 90 < first[TICKET]
+    assert firing(sidecars) == {"quorum_at_risk"}
     lag(sidecars, 5)
     assert sidecars.answers() == {("n1", True)}
 
@@ -143,7 +146,9 @@ def test_a_slow_voter_does_not_delay_the_page_about_another_voter():
         sidecars = busy()
         lag(sidecars, 90, n3=behind)
         sidecars.dead.add("n2")
-        paged_after.append(["quorum_at_risk" in each for each in lag(sidecars, 40, n3=behind)].index(True))
+        paged_after.append(
+            ["quorum_at_risk" in each for each in lag(sidecars, 40, firing, n3=behind)].index(True)
+        )
     assert paged_after[0] == paged_after[1]
 
 
@@ -165,8 +170,8 @@ def test_the_lag_of_writes_that_have_paged_opens_a_ticket_only_if_it_stays(has_r
     sidecars = ProbingSidecars().run(10)
     sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
     sidecars.run(20).write_takes = 10.0
-    during = lag(sidecars, 120, n2=5, n3=5) + lag(sidecars, 90, n2=20, n3=20)
+    during = lag(sidecars, 120, firing, n2=5, n3=5) + lag(sidecars, 90, firing, n2=20, n3=20)
     sidecars.write_takes = 0.0
-    after = lag(sidecars, 30, n2=20, n3=20) + lag(sidecars, 40, n3=20)
+    after = lag(sidecars, 30, firing, n2=20, n3=20) + lag(sidecars, 40, firing, n3=20)
     assert set().union(*during, *after) == {"leader_unresponsive n1" if has_reports else "writes_unknown"}
-    assert lag(sidecars, 20, n3=20)[-1] == {TICKET}
+    assert lag(sidecars, 50, firing, n3=20)[-1] == {TICKET}

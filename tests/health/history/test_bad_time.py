@@ -7,7 +7,7 @@ from raft_exporter.health.history.bad_time import BadTime, Tally
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.history.writes import Inference, Writes
-from tests.health.probing import alerts
+from tests.health.probing import alerts, raised
 from tests.health.sidecars import ProbingSidecars
 
 NEVER_TOLD = -1e9
@@ -118,7 +118,7 @@ def outages(sidecars, count):
 @pytest.mark.slow
 def test_an_outage_every_ninety_seconds_opens_a_ticket_and_later_pages():
     sidecars = outages(ProbingSidecars(), 5)
-    assert alerts(sidecars) == set()
+    assert raised(sidecars) == set()
     assert alerts(outages(sidecars, 1)) == {TICKET}
     ticket = sidecars["n2"].health.exported.series[TICKET].problem
     assert (ticket.title, ticket.text) == (
@@ -129,8 +129,8 @@ def test_an_outage_every_ninety_seconds_opens_a_ticket_and_later_pages():
     page = sidecars["n2"].health.exported.series[PAGE].problem
     assert page.title.startswith("Writes fail or hang much of the time.")
     assert page.text == "Writes were blocked for 5 of the last 15 minutes."
-    assert alerts(sidecars.run(100)) == {TICKET}
-    assert alerts(sidecars.run(210)) == set()
+    assert alerts(sidecars.run(140)) == {TICKET}
+    assert alerts(sidecars.run(170)) == set()
 
 
 def test_a_problem_begins_with_the_first_counted_time_and_outlasts_a_later_page():

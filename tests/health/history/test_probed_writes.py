@@ -4,6 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
+from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.checks.leader import PROBES_FAIL
 from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.history.write_periods import impact
@@ -154,7 +155,7 @@ def test_another_page_about_the_outage_is_enough_even_in_its_last_seconds():
     sidecars = stall_leader(ProbingSidecars().all_probes(None)).run(60)
     assert exported(sidecars) == {("leader_stalled", "n1")}
     sidecars.blocked = {}
-    assert PAGE not in exported(sidecars.run(15))
+    assert PAGE not in exported(sidecars.run(15 + NEW_STEP))
     assert exported(sidecars.run(30)) == {PAGE}
 
 

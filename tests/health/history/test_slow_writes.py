@@ -83,12 +83,10 @@ def test_the_usual_latency_needs_twenty_quick_seconds_and_ignores_slow_ones():
     assert (slow.usual, slow.latency) == (0.02, 2.0)
 
 
-@pytest.mark.parametrize(("open_for", "stays"), [(0, False), (28, False), (30, True)])
-def test_a_page_withdraws_only_a_ticket_that_is_not_sent_yet(open_for, stays):
+def test_a_page_does_not_end_the_problem():
     window = Window().quick(10).slowly(90)
+    window.slow.update(Writes(at=window.now, probes=ProbedWrites(is_on=True)), paged_at=window.now)
     assert window.is_slow
-    window.slow.update(Writes(at=window.now, probes=ProbedWrites(is_on=True)), paged_at=window.now + open_for)
-    assert window.is_slow is stays
 
 
 def test_a_page_covers_the_time_before_it():

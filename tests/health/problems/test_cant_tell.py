@@ -7,7 +7,9 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, Sign, TelemetryHeard, Timed, Timer
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME, CHECKS
+from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.health.voters.dropouts import AFTER_DROPOUT
 from tests.cluster.story import greeted, names_all, unanswered
@@ -215,7 +217,9 @@ def test_each_check_with_a_source_has_a_case():
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
+    during(sidecars, case.fault, 0 if check.severity is Severity.CRITICAL else int(TICKET_WAIT))
     alerts, released = firing(sidecars), sidecars.released()
+    assert alerts
     assert case.problem in during(sidecars, case.loss, 100)
     phases = {each.phase for each in sidecars["n1"].verdict().problems if each.check is check}
     assert phases == {case.phase}

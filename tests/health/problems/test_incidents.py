@@ -4,8 +4,8 @@ from graphlib import TopologicalSorter
 
 import pytest
 
-from raft_exporter.health.problems.inhibit_rules import INHIBIT_RULES
-from raft_exporter.health.problems.inhibition import main_problem
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.problems.consequences import CAUSES, CONSEQUENCES, explains, main_problem
 
 AT_RISK, LOST = ("quorum_at_risk", ""), ("quorum_lost", "")
 LINK = [("peer_unreachable", "n1"), ("peer_unreachable", "n2")]
@@ -39,11 +39,10 @@ def test_a_resolved_problem_is_its_own_main_problem(resolved):
     assert main_problem(resolved, [], set()) == resolved
 
 
-def test_the_table_has_each_pair_once_and_no_cycle():
-    pairs = [(hidden, row.alert) for row in INHIBIT_RULES for hidden in row.inhibits if hidden != row.alert]
-    assert len(pairs) == len(set(pairs))
-    graph = TopologicalSorter()
-    for pair in pairs:
-        graph.add(*pair)
+def test_the_table_names_real_checks_and_has_no_cycle():
+    assert BY_NAME.keys() >= CAUSES | CONSEQUENCES
+    graph = TopologicalSorter(
+        {check: [cause for cause in CAUSES if explains((cause, "n1"), (check, "n1"))] for check in BY_NAME}
+    )
     graph.prepare()
-    assert "RaftQuorumLost" in graph.get_ready()
+    assert "quorum_lost" in graph.get_ready()

@@ -13,13 +13,13 @@ from raft_exporter.cluster.evidence import (
     UnverifiedProblem,
 )
 from raft_exporter.cluster.states import State
-from raft_exporter.health.alert_timers import MUTED_HELD
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.ledger import Ledger
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
 from tests.health.alerts.raised import firing
+from tests.health.probing import raised_names
 from tests.health.sidecars import Sidecars
 
 UNRESPONSIVE = "leader_unresponsive n1"
@@ -89,6 +89,7 @@ def test_its_sidecar_resolves_a_problem_only_after_it_has_watched_for_a_while():
 
 def test_a_sidecar_that_misses_the_evidence_learns_the_end_from_another_one(unverified):
     unverified.deaf, unverified.evidence["n1"] = {("n3", "n1")}, [RequestServed(served=True)]
+    unverified.writes = True  # without the leader's report, only commits show n3 that writes work
     assert statuses_during(unverified.restart("n1").run(25), 5) == {"ok"}
 
 
@@ -114,7 +115,7 @@ def test_a_new_leader_resolves_it(unverified):
 def test_an_override_mutes_it_but_does_not_make_the_cluster_ok(unverified):
     unverified["n2"].override("n1", "ignore")
     assert unverified.run(2).statuses() == {"unknown"}
-    assert firing(unverified.run(MUTED_HELD)) == set()  # it outlasts the alerts that it inhibits
+    assert firing(unverified) == set()
 
 
 def test_a_sidecar_that_loses_its_source_resolves_nothing():
@@ -138,7 +139,7 @@ def test_a_full_disk_stays_until_its_member_is_gone(end):
 
 @pytest.mark.parametrize("disabled", [frozenset(), frozenset({"seal_failing"})], ids=["on", "turned off"])
 def test_a_failing_seal_forbids_restarts_even_after_its_sidecar_has_stopped(disabled):
-    sidecars = Sidecars()
+    sidecars = Sidecars(writes=True)
     for story in sidecars.stories.values():
         story.sidecar = SidecarStatus(disabled=disabled)
     sidecars.evidence["n1"] = [ServerOpinion(seal_fails=True)]
@@ -207,7 +208,7 @@ def test_a_page_continues_while_a_hung_voter_loses_power():
 def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_power():
     sidecars = Sidecars()
     sidecars.not_following = {"n3"}
-    assert firing(sidecars.run(25)) == set()
+    assert raised_names(sidecars.run(25)) == set()
     sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
     assert "quorum_at_risk" in firing(sidecars.run(10))
 
@@ -217,7 +218,7 @@ def test_the_wait_for_a_page_goes_on_while_a_voter_that_does_not_follow_loses_po
 def test_the_wait_for_a_page_goes_on_while_the_other_sidecars_restart(store):
     sidecars = Sidecars()
     sidecars.block("n3", unreachable)
-    assert firing(sidecars.run(38)) == {"peer_unreachable n3"}
+    assert raised_names(sidecars.run(38)) == {"peer_unreachable n3"}
     sidecars.stopped = {"n1", "n2"}
     sidecars.run(15).restart("n1", store=store).restart("n2", store=store)
     assert "quorum_at_risk" in firing(sidecars.run(20))
@@ -236,14 +237,14 @@ def test_a_voter_gets_its_whole_time_to_find_the_leader_after_a_long_time_withou
     assert ("quorum_at_risk", "") in sidecars.run(10)["n3"].health.findings.firing
 
 
-def test_a_voter_behind_a_firewall_is_not_on_its_way_back_when_only_its_sidecar_returns():
+def test_the_page_about_a_voter_behind_a_firewall_stays_when_only_its_sidecar_returns():
     sidecars = Sidecars()
     sidecars.block("n3", unreachable)
     sidecars.run(5).stopped = {"n3"}
     sidecars.run(20).stopped = set()
-    verdict = sidecars.run(1.5)["n1"].verdict()
-    assert sidecars["n1"].table.members["n3"].detected.state is State.RECOVERING
-    assert [each.is_rejoining for each in verdict.problems if each.check.name == "quorum_at_risk"] == [False]
+    story = sidecars.run(1.5)["n1"]
+    assert story.table.members["n3"].detected.state is State.RECOVERING
+    assert not story.health.exported.series["quorum_at_risk", ""].has_ended
 
 
 def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_the_leader_stays():
@@ -256,7 +257,7 @@ def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_th
 def test_a_new_sidecar_does_not_wait_for_the_start_of_a_voter_that_the_others_reach():
     sidecars = Sidecars()
     sidecars.blocked, sidecars.stopped = {("n3", "n2"): unreachable}, {"n2"}
-    assert "peer_unreachable n2" in firing(sidecars.restart("n3").run(25))
+    assert "peer_unreachable n2" in raised_names(sidecars.restart("n3").run(25))
 
 
 def test_the_last_report_of_a_new_leader_does_not_bring_back_the_outage():
@@ -321,7 +322,9 @@ def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or
     assert statuses_during(sidecars, 20) == {"critical"}
     sidecars.not_following, sidecars.writes = set(), proof == "a write"
     sidecars.stopped.discard(proof)
-    assert sidecars.run(8).statuses() == {"ok"}
+    # An idle cluster without the leader's sidecar has no proof that writes work.
+    assert sidecars.run(8).statuses() == {"unknown" if proof == "n3" else "ok"}
+    assert not any(verdict.problems for verdict in sidecars.verdicts())
 
 
 def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():
@@ -331,6 +334,8 @@ def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():
     sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
     assert sidecars.run(20).answers() == {("n1", False, "leader_stalled n1")}
     sidecars.blocked = {}
+    assert sidecars.run(3).answers() == {("n1", None)}
+    sidecars.writes = True
     assert sidecars.run(3).answers() == {("n1", True)}
 
 

@@ -40,6 +40,7 @@ from tests.cluster.story import (
     unreachable,
 )
 from tests.health.alerts.raised import firing
+from tests.health.probing import raised, raised_names
 from tests.health.sidecars import Sidecars
 
 AT_RISK = ("n1", True, "quorum_at_risk", "peer_unreachable n3")
@@ -66,7 +67,7 @@ def exported(story):
 def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
     sidecars = Sidecars(size)
     sidecars.not_following = {"n3"}
-    assert firing(sidecars.run(35)) == set()
+    assert raised_names(sidecars.run(35)) == set()
     assert sidecars.run(15).answers() == {expected}
     problem = sidecars["n2"].verdict().problems[0]
     assert (problem.cause.name, f"{size - 1} of {size}" in problem.text) == ("not_following", True)
@@ -79,13 +80,13 @@ def test_a_voter_that_runs_but_does_not_follow_is_missing(size, expected):
 @pytest.mark.parametrize("ways", [("in", "out"), ("in",)])
 @pytest.mark.parametrize("stopped", [set(), {"n1"}, {"n2"}])
 def test_a_dropped_raft_port_is_one_incident_that_names_the_follower(ways, stopped):
-    sidecars, fired = Sidecars(), set()
+    sidecars, fired, named = Sidecars(), set(), set()
     sidecars.stopped = stopped
     sidecars.block("n3", unreachable, ways=ways)
     for _ in range(50):
         fired |= firing(sidecars.run(1))
-    assert "quorum_at_risk" in fired
-    assert {name.split()[-1] for name in fired} == {"quorum_at_risk", "n3"}
+        named |= {peer or check for check, peer in raised(sidecars)}
+    assert (fired, named) == ({"quorum_at_risk"}, {"quorum_at_risk", "n3"})
 
 
 @pytest.mark.parametrize(("is_healthy", "expected"), [(False, "critical"), (True, "unknown")])
@@ -365,7 +366,7 @@ def test_a_voter_that_leaves_in_a_maintenance_pages_when_that_ends():
     sidecars.maintain("n3", at="n1")
     sidecars.run(3).stopped = {"n3"}
     sidecars.evidence |= {"n1": [smaller], "n2": [smaller]}
-    assert firing(sidecars.run(65)) == set()
+    assert raised_names(sidecars.run(65)) == set()
     sidecars["n1"].table.overrides.clear()
     assert "quorum_at_risk" in firing(sidecars.run(62))
 

@@ -16,10 +16,11 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.health import pipeline
 from raft_exporter.health.advice.recovery import Remedy
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems import findings
-from raft_exporter.health.problems.inhibition import is_part
+from raft_exporter.health.problems.consequences import is_part
 from raft_exporter.health.voters.standing import Standing
 from tests.cluster.story import Story, examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
@@ -89,7 +90,7 @@ def test_a_sidecar_that_knows_a_problem_only_from_reports_has_the_same_title(che
 def test_a_one_way_link_has_one_title_and_its_notification_names_both_ends():
     sidecars = Sidecars(writes=True)
     sidecars.blocked["n2", "n3"] = refused
-    sidecars.run(30)
+    sidecars.run(30 + TICKET_WAIT)
     assert len({alert(sidecars, node, "peer_unreachable").title for node in ALL}) == 1
     (sent,) = (each for verdict in sidecars.verdicts() for each in verdict.notifications)
     assert sent.title == "n2 can't connect to the Raft port of n3."

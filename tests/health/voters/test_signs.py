@@ -21,6 +21,7 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks.causes import REPLACED
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.inputs.certificates import Certificate
@@ -43,6 +44,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.probing import alerts, raised
 from tests.health.sidecars import Sidecars
 
 DAY, GIB = 86_400.0, 2**30
@@ -136,8 +138,7 @@ def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catchi
     sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
     assert agreed(sidecars.run(65))["quorum_at_risk"] == "other_ca"
     for story in sidecars.stories.values():
-        series = story.health.exported.series
-        assert [key for key, each in series.items() if each.is_delivered] == [("quorum_at_risk", "")]
+        assert list(story.health.exported.series) == [("quorum_at_risk", "")]
 
 
 @pytest.mark.parametrize(("system", "absence"), [("vault", "catching_up"), ("nomad", "not_following")])
@@ -217,19 +218,16 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
     sidecars = Sidecars(5, writes=True)
     sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
     setattr(sidecars, effect, {"n3"})
-    series = sidecars.run(50)["n1"].health.exported.series
-    assert len(series) == 2
-    assert [key for key, each in series.items() if each.is_delivered] == [("disk_full", "n3")]
+    assert len(raised(sidecars.run(50 + TICKET_WAIT))) == 2
+    assert alerts(sidecars) == {("disk_full", "n3")}
 
 
 def test_an_expired_certificate_of_the_leader_is_one_page():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(profile=VAULT, api_sign=Sign.EXPIRED)
-    series = sidecars.run(65)["n1"].health.exported.series
-    assert {check: each.is_delivered for (check, _), each in series.items()} == {
-        "leader_unresponsive": True,
-        "certificate_expiring": False,
-    }
+    health = sidecars.run(65)["n1"].health
+    assert {check for check, _ in health.ledger.open} == {"leader_unresponsive", "certificate_expiring"}
+    assert alerts(sidecars) == {("leader_unresponsive", "n1")}
 
 
 def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():

@@ -25,6 +25,7 @@ from raft_exporter.cluster.evidence import (
     Server,
     StepTimes,
     Suffrage,
+    Told,
     UnverifiedProblem,
     WriteProbeState,
     WriteResult,
@@ -94,11 +95,14 @@ REPORT = Report(
         absences=(ReportedAbsence("n2", 12.5, 1.0),),
         waiting=(("peer_offline", "n2", 287.5),),
         at_risk=("n2",),
-        inhibiting=(("quorum_lost", ""),),
+        misses_leader=True,
+        told=(
+            Told("quorum_at_risk", missing=("n3",), gravity=2),
+            Told("leader_unresponsive", "n1", gravity=5, worsened=True, is_suspicion=True),
+        ),
         outage_age=12.5,
         restart_time=300.0,
         expected_voters=3,
-        departed=("n4",),
         write_probe=WriteProbeState(
             WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5, late=7.0
         ),
@@ -210,11 +214,30 @@ BODY = {
         "absences": [{"id": "n2", "age_seconds": 12.5, "back_for_seconds": 1.0}],
         "waiting": [["peer_offline", "n2", 287.5]],
         "at_risk": ["n2"],
-        "covering": [["quorum_lost", ""]],
+        "misses_leader": True,
+        "covering": [["quorum_at_risk", ""], ["leader_unresponsive", "n1"]],
+        "departed": ["n3"],
+        "told": [
+            {
+                "check": "quorum_at_risk",
+                "peer": "",
+                "missing": ["n3"],
+                "gravity": 2,
+                "worsened": False,
+                "is_suspicion": False,
+            },
+            {
+                "check": "leader_unresponsive",
+                "peer": "n1",
+                "missing": [],
+                "gravity": 5,
+                "worsened": True,
+                "is_suspicion": True,
+            },
+        ],
         "outage_age_seconds": 12.5,
         "restart_time_seconds": 300.0,
         "expected_voters": 3,
-        "departed": ["n4"],
         "write_probe": {
             "result": "failed",
             "lasted_seconds": 3.5,
@@ -396,6 +419,11 @@ INVALID = {
         {"waiting": [["peer_offline", "n2", -1]]},
         {"gaps": [{"id": "n2", "age_seconds": 1}] * (MAX_ENTRIES + 1)},
         {"unseen": ["a\nb"]},
+        {"told": [{"check": ""}]},
+        {"told": [{"check": "peer_offline", "peer": "x" * 257}]},
+        {"told": [{"check": "quorum_at_risk", "missing": ["a\nb"]}]},
+        {"told": [{"check": "no_leader", "gravity": -1}]},
+        {"told": [{"check": "no_leader"}] * (MAX_ENTRIES + 1)},
         {"signs": [["a\nb", "expired"]]},
         {"voters": [{"id": "a\nb", "standing": "counts"}]},
         {"unverified": [{"check": "disk_full", "missing": ["a\nb"]}]},
@@ -548,6 +576,7 @@ def test_an_assessment_is_sent_without_invalid_ids_and_within_the_limits():
         signs=((odd, "expired"), *whole.signs),
         cant_tell_members=(odd, *whole.cant_tell_members),
         unverified=(UnverifiedProblem("disk_full", sidecars=(odd,)), *whole.unverified),
+        told=(Told("quorum_at_risk", missing=("n3", odd)), *whole.told),
         gaps=whole.gaps * (MAX_ENTRIES + 1),
     )
     received = decode(encode(replace(REPORT, assessment=assessment)), WALL).report.assessment
@@ -558,6 +587,11 @@ def test_an_invalid_author_or_reason_in_an_assessment_is_dropped():
     override = {"id": "n3", "set_at": WALL, "author": "a\x1b[31m", "reason": "x" * (MAX_TEXT + 1)}
     assessment = read(BODY | {"assessment": {"overrides": [override]}}).report.assessment
     assert assessment.overrides == (ReportedOverride("n3", WALL),)
+
+
+def test_an_open_alert_needs_only_its_check_and_the_lists_of_0_10_0_are_skipped():
+    sent = {"told": [{"check": "no_leader"}], "covering": [["quorum_lost", ""]], "departed": ["n4"]}
+    assert read(BODY | {"assessment": sent}).report.assessment.told == (Told("no_leader"),)
 
 
 def test_what_only_0_10_0_expects_is_sent_but_not_needed():

@@ -14,11 +14,15 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
 {{- $site := .site }}
 {{- $expr := $rule.expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) }}
 {{- with $site.selector }}
-  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)\{` $rule.expr "${1}${2}{SELECTOR, " }}
+  {{- $ruleSet := sha256sum . | trunc 8 }}
+  {{- if $rule.record }}{{ $_ := set $rule "labels" (dict "rule_set" $ruleSet) }}{{ end }}
+  {{- $expr = regexReplaceAll `\braft:\w+` $rule.expr (printf "${0}{rule_set=%q}" $ruleSet) }}
+  {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)\{` $expr "${1}${2}{SELECTOR, " }}
   {{- $expr = regexReplaceAll `(^|[^\w:"])(up|raft_up|raft_[a-z]+_\w+)([^\w:{]|$)` $expr "${1}${2}{SELECTOR}${3}" }}
   {{- $expr = $expr | replace "(cluster, namespace" (print "(" (join ", " $site.identity)) | replace "SELECTOR" . }}
 {{- end }}
 {{- $_ := set $rule "expr" $expr }}
+{{- if $rule.alert }}
 {{- $place := "" }}
 {{- range rest $site.identity }}
   {{- $place = print $place "{{with $labels." . "}}{{.}}/{{end}}" }}
@@ -49,6 +53,7 @@ Changes the rule in `rule` for `site`, as `raft-exporter rules` does. It prints 
   {{- else if $value }}
     {{- include "raft-exporter.addDefaultLabel" (dict "rule" $rule "name" $name "value" $value) }}
   {{- end }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -5,16 +5,16 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.health.alerts.prometheus_series import ExportedAlerts
+from raft_exporter.health.alerts.alert_input import levels
 from raft_exporter.health.alerts.witness import Witness
-from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
 from tests.health.alerts.raised import firing, sight
+from tests.health.alerts.watched import Watched
 from tests.health.sidecars import Sidecars
 
-AT_RISK = {"quorum_at_risk", "peer_offline n3"}
+AT_RISK = {"quorum_at_risk"}
 
 
 def page(sidecars):
@@ -22,51 +22,62 @@ def page(sidecars):
 
 
 @pytest.mark.slow
-def test_a_page_stays_for_a_minute_without_orders_and_its_inhibited_ticket_ends_30_s_before():
+def test_a_page_covers_its_ticket_and_stays_for_a_minute_without_orders():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     assert firing(sidecars.run(50)) == AT_RISK
     sidecars.dead = set()
-    assert firing(sidecars.run(30)) == AT_RISK
-    assert firing(sidecars.run(6)) == firing(sidecars.run(26)) == {"quorum_at_risk"}
+    assert firing(sidecars.run(62)) == AT_RISK
     assert page(sidecars).title.endswith("n3 is down.")
     assert "Start" not in page(sidecars).step
     assert firing(sidecars.run(5)) == set()
 
 
-@pytest.mark.parametrize(("seconds", "held"), [(25, set()), (35, {"reload_failed n1"})])
-def test_a_ticket_stays_only_if_alertmanager_has_sent_it(seconds, held):
+@pytest.mark.parametrize(("seconds", "held"), [(29, set()), (31, {"reload_failed n1"})])
+def test_a_ticket_waits_for_30_s_and_is_then_held(seconds, held):
     sidecars = Sidecars()
     sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
-    sidecars.run(seconds)["n1"].sidecar = SidecarStatus()
+    assert firing(sidecars.run(seconds)) == held
+    sidecars["n1"].sidecar = SidecarStatus()
     assert firing(sidecars.run(3)) == held
 
 
 @pytest.mark.slow
-def test_a_ticket_that_a_page_may_have_overtaken_ends_before_that_page():
-    sidecars = Sidecars(5)
-    sidecars.dead = {"n3"}
-    sidecars.run(33).dead = {"n2", "n3"}
-    sidecars.run(20).dead = {"n3"}
-    sidecars.run(20).dead = set()
-    assert firing(sidecars.run(30)) == {"quorum_at_risk"}
-
-
-def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
-    sidecars = Sidecars()
-    sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
-    assert firing(sidecars.run(1), ["n1"]) == {"reload_failed n1"}
-    assert firing(sidecars.run(58), ["n2", "n3"]) == set()
-    assert firing(sidecars.run(3), ["n2"]) == {"reload_failed n1"}
+def test_a_page_overtakes_a_ticket_that_still_waits():
+    sidecars, seen = Sidecars(5), set()
+    for dead, seconds in (({"n3"}, 25), ({"n2", "n3"}, 20), ({"n3"}, 20), (set(), 60)):
+        sidecars.dead = dead
+        seen |= {each for _ in range(seconds) for each in firing(sidecars.run(1))}
+    assert seen == AT_RISK
 
 
 @pytest.mark.slow
-def test_a_page_comes_from_each_sidecar_at_once_and_so_does_a_ticket_while_it_inhibits_another_one():
+def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
+    sidecars = Sidecars()
+    sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
+    assert firing(sidecars.run(31), ["n1"]) == {"reload_failed n1"}
+    assert firing(sidecars.run(58), ["n2", "n3"]) == set()
+    assert firing(sidecars.run(4), ["n2"]) == {"reload_failed n1"}
+
+
+@pytest.mark.slow
+def test_a_page_comes_from_each_sidecar_at_once_and_a_cause_that_waits_covers_its_consequence():
     sidecars = Sidecars(5)
     sidecars.run(6)["n2"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
     assert firing(sidecars.run(8), ["n3"]) == {"test_alert n2"}
     sidecars.dead = {"n2"}
-    assert firing(sidecars.run(25), ["n3"]) == {"test_alert n2", "disk_full n2", "peer_offline n2"}
+    assert firing(sidecars.run(50), ["n3"]) == {"test_alert n2"}
+    assert firing(sidecars) == {"test_alert n2", "disk_full n2"}
+
+
+@pytest.mark.slow
+def test_a_fault_that_all_hosts_share_is_one_ticket_and_another_one_follows_if_only_its_host_is_repaired():
+    sidecars = (
+        Sidecars(writes=True).configure("n3", refused_token="403.").run(2).configure(refused_token="403.")
+    )
+    assert firing(sidecars.run(120)) == {"token_refused n1"}
+    assert firing(sidecars.configure("n1", refused_token="").run(55)) == {"token_refused n1"}
+    assert firing(sidecars.run(45)) == {"token_refused n2"}
 
 
 def test_a_sidecar_that_never_knew_the_missing_voter_leaves_the_page_to_the_others():
@@ -82,13 +93,24 @@ def test_a_sidecar_that_never_knew_the_missing_voter_leaves_the_page_to_the_othe
     assert firing(sidecars.run(42), ["n3"]) == {"quorum_at_risk"}  # Prometheus may scrape only this one
 
 
-def test_the_page_about_the_next_voter_has_another_label():
+@pytest.mark.slow
+def test_the_page_shows_the_next_voter_at_once_and_gets_its_label_after_45_s():
     sidecars = Sidecars()
     sidecars.dead = {"n2"}
     assert page(sidecars.run(18)).missing_ids == ("n2",)
     sidecars.dead = set()
     sidecars.run(10).dead = {"n3"}
-    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[-11:]) == (("n3",), "n3 is down.")
+    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[-11:]) == (("n2",), "n3 is down.")
+    assert (page(sidecars.run(27)).missing_ids, page(sidecars.run(2)).missing_ids) == (("n2",), ("n3",))
+
+
+@pytest.mark.slow
+def test_the_restart_time_of_the_next_voter_counts_for_those_45_s():
+    sidecars = Sidecars().configure(restart_time=60.0)
+    sidecars.dead = {"n2"}
+    sidecars.run(70).dead = set()
+    sidecars.run(20).dead = {"n3"}
+    assert page(sidecars.run(64)).missing_ids == ("n3",)
 
 
 @pytest.mark.slow
@@ -123,31 +145,32 @@ def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wai
 
 
 def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
-    sidecars = Sidecars()
+    sidecars = Sidecars(5)
     sidecars.dead = {"n3"}
-    sidecars.run(18)["n1"].table.members.add_server_names([replace(N3, name="n3.global")])
+    sidecars.run(48)["n1"].table.members.add_server_names([replace(N3, name="n3.global")])
     ticket = sidecars.run(1)["n1"].health.exported.series["peer_offline", "n3"].problem
     assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
-def test_the_end_of_an_outage_that_a_new_sidecar_sees_does_not_outlast_the_page_of_the_others(store):
-    sidecars = Sidecars()
+def test_the_end_of_an_outage_that_a_new_sidecar_sees_is_covered_by_the_page_of_the_others(store):
+    sidecars = Watched()
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.run(65).restart("n1", store=store).restart("n2", store=store).dead = set()
-    assert firing(sidecars.run(8)) == {"no_leader"}
+    assert "no_leader" in sidecars.run(8)["n1"].agreed()
+    assert not sidecars["n1"].health.exported.series
     sidecars.leader = "n1"
-    assert firing(sidecars.run(3)) == set()
-    assert ("quorum_lost", "") in sidecars["n1"].verdict().vote.inhibiting
+    assert sidecars.run(70).sent() == ["RaftQuorumLost"]
 
 
-def test_a_short_outage_soon_yields_to_the_page_about_the_voter_that_is_still_down():
+@pytest.mark.slow
+def test_the_voter_that_is_still_down_after_an_outage_pages_when_that_has_lasted():
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
-    assert firing(sidecars.run(18)) == {"quorum_lost"}
-    assert firing(sidecars.run(8)) == AT_RISK
+    assert firing(sidecars.run(54)) == {"quorum_lost"}
+    assert firing(sidecars.run(6)) == AT_RISK
 
 
 def test_a_voter_that_returns_just_after_an_outage_does_not_page():
@@ -158,23 +181,12 @@ def test_a_voter_that_returns_just_after_an_outage_does_not_page():
     assert not any("quorum_at_risk" in firing(sidecars.run(0.5)) for _ in range(24))
 
 
-def test_a_page_that_the_outage_still_inhibits_ends_as_soon_as_its_voter_returns():
-    sidecars = Sidecars()
-    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
-    sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
-    assert firing(sidecars.run(26)) == AT_RISK
-    sidecars.dead = set()
-    assert "quorum_at_risk" not in firing(sidecars.run(1))
-    assert "quorum_at_risk" in sidecars["n1"].agreed()
-
-
-@pytest.mark.slow
-def test_an_override_ends_the_ticket_before_its_page_and_they_return_only_if_they_last():
+def test_an_override_ends_a_page_at_once_and_it_returns_only_if_it_lasts():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    sidecars.run(20)["n1"].override("n3", "ignore")
-    assert firing(sidecars.run(2)) == firing(sidecars.run(30)) == {"quorum_at_risk"}
-    assert firing(sidecars.run(5)) == set()
+    assert firing(sidecars.run(20)) == AT_RISK
+    sidecars["n1"].override("n3", "ignore")
+    assert firing(sidecars.run(2)) == set()
     sidecars["n1"].table.overrides.clear()
     assert firing(sidecars.run(8)) == set()
     assert firing(sidecars.run(4)) == AT_RISK
@@ -192,7 +204,7 @@ def test_a_test_alert_is_not_held():
 def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
     sidecars, seen = Sidecars(), set()
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
-    for second in range(90):
+    for second in range(100):
         seen |= firing(sidecars.run(1))
         if second == 40:
             sidecars.dead = set()
@@ -202,13 +214,24 @@ def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("later", "stays"), [(18, set()), (60, {"peer_offline n3"})])
+@pytest.mark.parametrize(("later", "stays"), [(40, set()), (50, {"peer_offline n3"})])
 def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
+    sidecars = Sidecars(5)
+    sidecars.dead = {"n3"}
+    sidecars.run(later).dead, sidecars.leader = {"n2", "n3", "n4"}, ""
+    assert firing(sidecars.run(70)) == {"quorum_lost", *stays}
+
+
+@pytest.mark.slow
+def test_the_page_about_a_risk_stays_open_through_an_outage_and_goes_on_after_it():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    sidecars.run(later)
+    since = sidecars.run(20)["n1"].health.exported.series["quorum_at_risk", ""].since
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
-    assert firing(sidecars.run(70)) == {"quorum_lost", *stays}
+    assert firing(sidecars.run(100)) == {"quorum_lost", *AT_RISK}
+    sidecars.dead, sidecars.leader = {"n3"}, "n1"
+    assert firing(sidecars.run(60)) == AT_RISK
+    assert sidecars["n1"].health.exported.series["quorum_at_risk", ""].since == since
 
 
 @pytest.mark.parametrize("rejects", [False, True])
@@ -216,7 +239,7 @@ def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_an
     sidecars = Sidecars()
     sidecars.block("n3", *([] if rejects else [unreachable]), reports=True)
     isolated = set() if rejects else {"node_isolated n3"}
-    assert firing(sidecars.run(25)) == AT_RISK | isolated
+    assert firing(sidecars.run(55)) == AT_RISK | isolated
     assert firing(sidecars, ["n3"]) == {"quorum_lost", *isolated}
     sidecars.blocked, sidecars.deaf = {}, set()
     for _ in range(20):
@@ -237,14 +260,14 @@ def test_a_lost_quorum_that_is_turned_off_is_not_suspected():
     sidecars = Sidecars()
     sidecars["n3"].sidecar = SidecarStatus(disabled=frozenset({"quorum_lost"}))
     sidecars.block("n3", unreachable, reports=True)
-    assert firing(sidecars.run(25), ["n3"]) == {"node_isolated n3"}
+    assert firing(sidecars.run(55), ["n3"]) == {"node_isolated n3"}
 
 
 def test_a_sidecar_without_reports_is_outvoted_by_those_that_have_them():
     sidecars = Sidecars()
     sidecars.blocked["n3", "n2"], sidecars.deaf = unreachable, {("n3", "n1"), ("n3", "n2")}
-    assert "peer_offline n2" in firing(sidecars.run(30), ["n3"])
-    assert "peer_offline n2" not in firing(sidecars)
+    assert firing(sidecars.run(30), ["n3"]) == AT_RISK
+    assert firing(sidecars) == set()
     assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Witness.MOST_REPORTS, Witness.FEW_REPORTS]
 
 
@@ -257,18 +280,16 @@ def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
 
 @pytest.mark.parametrize(("seen", "published"), [(Witness.FEW_REPORTS, 2), (Witness.NO_MEMBER, 0)])
 def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
-    sidecars, gauge = Sidecars(), ExportedAlerts()
+    sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    gauge.update(
-        sidecars.run(20)["n1"].verdict(), seen, None, sidecars.now, writes=WriteRecord(), others=set()
-    )
-    assert len(gauge.series) == published
+    assert len([*levels(sidecars.run(20)["n1"].verdict(), seen, None)]) == published
 
 
 @pytest.mark.parametrize(
-    ("dead", "check", "held"), [({"n3"}, "quorum_at_risk", 60), ({"n2", "n3"}, "quorum_lost", 20)]
+    ("dead", "check", "held"), [({"n3"}, "quorum_at_risk", 60), ({"n2", "n3"}, "quorum_lost", 45)]
 )
 def test_a_page_is_held_from_the_end_of_its_problem(dead, check, held):
+    """The rule of RaftQuorumLost adds 15 s."""
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = dead, "n1" if len(dead) == 1 else ""
     series = sidecars.run(50)["n1"].health.exported.series[check, ""]
