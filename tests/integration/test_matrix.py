@@ -148,7 +148,9 @@ def check_all_places(sidecar, expected, alerts=None):
         texts |= {command: output(command, sidecar) for command in COMMANDS}
         lasting = [before[key] for key in before.keys() & problems().keys()]
         sent = [each for each in lasting if alerts.texts(each)] if alerts else []
-        if expected not in {each.check for each in (sent if alerts else lasting)}:
+        # A problem that a page covers has no alert of its own.
+        has_alert = any(each.check == expected or each.severity == "critical" for each in sent)
+        if expected not in {each.check for each in lasting} or (alerts and not has_alert):
             return False
         shown = [each for each in lasting if not each.fold]
         related = [replace(each, title=each.summary, action="") for each in lasting if each.fold == "related"]

@@ -16,8 +16,8 @@ pytestmark = pytest.mark.part("lab")  # it depends on real elections
 
 PATIENCE = 180.0
 OVERRIDE = {"RaftOverrideActive"}
-FAULT = {"RaftPeerOffline", "RaftQuorumAtRisk", "RaftExporterDown"}
-"""The last one fires after a minute."""
+FAULT = {"RaftQuorumAtRisk", "RaftExporterDown"}
+"""The second is about the sidecar of a working member. It fires after a minute, as a muted ticket would."""
 
 
 @pytest.fixture
@@ -63,5 +63,6 @@ def test_an_override_at_one_sidecar_mutes_all_alerts_about_its_member(clusters, 
             clusters[name].nodes[member].stop()
             if name != "other":
                 clusters[name].sidecars[member].stop()
+        clusters["none"].sidecars[clusters["none"].followers()[0].id].stop()
         until("the alerts without an override", lambda: fired()["none"] >= FAULT, PATIENCE)
         assert fired() == healthy | {"none": FAULT}
