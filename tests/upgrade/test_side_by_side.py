@@ -81,9 +81,9 @@ def raise_and_clear_a_check(versions, cluster):
     """Give each event log these events. Otherwise, only a sidecar that was slow at its start has them."""
     cluster.nodes["n3"].kill()
     until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 1")
-    # A series becomes 0 only if a scrape has seen it, and an inhibited one ends with its problem.
-    tickets = [f"{node} raft_cluster_alert{{raft_check=peer_offline," for node in WATCHED]
-    until("its ticket", lambda: all(each in "\n".join(versions[-1].series()) for each in tickets), PATIENCE)
+    # A series becomes 0 only if a scrape has seen it.
+    pages = [f"{node} raft_cluster_alert{{raft_check=quorum_at_risk," for node in WATCHED]
+    until("its page", lambda: all(each in "\n".join(versions[-1].series()) for each in pages), PATIENCE)
     cluster.nodes["n3"].restart()
     until_all(versions, "n1 raft_health_check{check=peer_offline,peer=n3} 0", *all_online(cluster))
     # It has lost its log, and the leader waits for up to 10 s until it sends entries again.
