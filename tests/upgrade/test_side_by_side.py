@@ -24,6 +24,8 @@ REMOVED = re.compile(
     r"|\.evidence\.(connected|run_count|heartbeat_lag|witness_unanswered)$"
     r"|reason=(address|failed_logins|handshake|header|malformed|not_local|shed|unread),source=http"
     r"|reason=(dropped_by_kernel|not_text),source=telemetry|reason=url,source=report"
+    # A page covers the tickets about the dead voters.
+    r"|raft_cluster_alert\{.*raft_severity=warning"
 )
 """The fields and series that the changelog lists as removed."""
 
