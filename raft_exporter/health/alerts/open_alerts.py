@@ -12,8 +12,8 @@ other's labels, so that Alertmanager sees one alert.
 - An alert ends when its problem has been over for ``HELD``.
 
 A sidecar that is alone can't know what the others have told. Its alert about the cluster is a *suspicion*,
-which Prometheus can overrule. So it covers no proven page. If Prometheus accepts it, it suppresses the
-milder alerts. These must not be held, or they would be sent after the repair.
+which Prometheus can overrule. So a suspicion covers no proven page. While a suspicion fires, it suppresses
+the milder alerts. These must not be held, or they would be sent after the repair.
 
 docs/development/architecture.md has an example, under "The life of an alert".
 """
@@ -173,7 +173,7 @@ class OpenAlerts:
         problem, now = replace(problem, missing_ids=told.missing), inputs.now
         alerts = (*self.told, *(inputs.reported if inputs.is_new else ()))
         # An inhibit rule has RaftQuorumLost as its source, even if that was proven.
-        suspicions = (each for each in alerts if each.is_suspicion or each.check == QUORUM_LOST.name)
+        suppressing = (each for each in alerts if each.is_suspicion or each.check == QUORUM_LOST.name)
         is_alone = inputs.witness <= Witness.ALONE
         self.series[told.key] = AlertSeries(
             told,
@@ -181,7 +181,7 @@ class OpenAlerts:
             Weight(level, TextRank.of(problem)),
             since=now,
             fired_at=now,
-            began_in_doubt=is_alone or told.is_suspicion or _is_outweighed(told, suspicions),
+            began_in_doubt=is_alone or told.is_suspicion or _is_outweighed(told, suppressing),
             was_found_here=problem.own,
         )
 
@@ -220,13 +220,12 @@ class OpenAlerts:
 
         A page about a risk has none: the voter may still be missing when the outage is over.
         """
-        return page.told.gravity > Gravity.AT_RISK and any(
-            each.fired_at > page.fired_at
-            if each.told.gravity > Gravity.AT_RISK
-            else each.since > page.fired_at
-            for each in self.series.values()
-            if each.told.gravity >= Gravity.AT_RISK
-        )
+        if page.told.gravity <= Gravity.AT_RISK:
+            return False
+        alerts = self.series.values()
+        outages_fired = [each.fired_at for each in alerts if each.told.gravity > Gravity.AT_RISK]
+        risks_began = [each.since for each in alerts if each.told.gravity == Gravity.AT_RISK]
+        return any(at > page.fired_at for at in (*outages_fired, *risks_began))
 
 
 def _ticket_wait(ticket: Problem, coming: Iterable[Problem]) -> float:

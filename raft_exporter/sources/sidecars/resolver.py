@@ -12,7 +12,7 @@ from aiohttp.abc import ResolveResult
 from raft_exporter.sources.name_lookups import NameLookups
 
 _PATIENCE: Final = 0.5
-"""Seconds after which a lookup counts as unanswered. By default, a probe waits no longer."""
+"""Seconds after which a lookup counts as unanswered. That is a probe's shortest default timeout."""
 
 
 class SidecarResolver(ThreadedResolver):
