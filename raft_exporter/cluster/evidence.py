@@ -282,6 +282,17 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """The bytes of the free pages in the file of the server's database. None if that is unknown."""
 
 
+class ClusterIdentity(Struct, frozen=True, tag=True):
+    """One reading of the identity of the data that the node's leader serves.
+
+    ``ids`` is never empty. Two readings are of the same cluster if they have an id in common, because some
+    systems are known only by keys that they rotate.
+    """
+
+    ids: tuple[str, ...]
+    age: float = 0.0
+
+
 class Configuration(Struct, frozen=True, tag=True):
     """The latest Raft configuration of the node. ``index`` is its log index, None if unknown.
 
@@ -870,5 +881,6 @@ Evidence = (
     | Report
     | OtherReport
     | ServerOpinion
+    | ClusterIdentity
     | SidecarPaused
 )
