@@ -217,6 +217,11 @@ class NodeStatus(Struct, frozen=True, tag=True):
             return self.commit_index
         return max(self.last_log_index, self.snapshot_index or 0)
 
+    @property
+    def committed(self) -> int | None:
+        """The last entry that is known to be committed. Without a commit index, that is the applied one."""
+        return self.applied_index if self.commit_index is None else self.commit_index
+
 
 class StatusLost(Struct, frozen=True, tag=True):
     """The data source of the node's status has disconnected, or has stopped answering.

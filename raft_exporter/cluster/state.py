@@ -18,6 +18,7 @@ from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.closed_api import ClosedApi
 from raft_exporter.cluster.departures import OwnKnowledge, departed_voters
 from raft_exporter.cluster.evidence import (
+    ClusterIdentity,
     Configuration,
     Evidence,
     HeartbeatFailed,
@@ -148,6 +149,7 @@ class ClusterState:
             OtherReport: self._take_other_report,
             ServerOpinion: self.node.add_opinion,
             SidecarPaused: self._resume,
+            ClusterIdentity: lambda _identity, _now: None,
         }
         self._update_members(now)
 
@@ -785,8 +787,8 @@ class ClusterState:
             self._set_leader(node.id or "", node.address, at, status.term)
         elif node.leader_id == node.id:
             self._set_leader("", "", at)
-        committed = 0 if before is None else before.commit_index or 0
-        if (status.commit_index or 0) > committed > 0:
+        committed = 0 if before is None else before.committed or 0
+        if (status.committed or 0) > committed > 0:
             node.previous_commit_at, node.committed_at = node.committed_at, at
             if node.main_loop_at > NEVER:
                 self._add_main_loop(at)  # only the main loop raises the commit index

@@ -85,10 +85,12 @@ NODE_TERM: Final = Metric("raft_node_term", _G, f"Current term of the node. {_UN
 NODE_LAST_LOG_INDEX: Final = Metric(
     "raft_node_last_log_index",
     _G,
-    f"Index of the last entry in the node's log. Vault and OpenBao report only committed entries. {_UNKNOWN}",
+    f"Index of the last entry in the node's log. {_UNKNOWN}",
 )
 NODE_COMMIT_INDEX: Final = Metric(
-    "raft_node_commit_index", _G, f"Index of the last committed entry. {_UNKNOWN}"
+    "raft_node_commit_index",
+    _G,
+    f"Index of the last committed entry. On Vault and OpenBao, it equals the applied index. {_UNKNOWN}",
 )
 NODE_APPLIED_INDEX: Final = Metric(
     "raft_node_applied_index", _G, f"Index of the last entry that the node's FSM has applied. {_UNKNOWN}"

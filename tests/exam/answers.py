@@ -96,8 +96,8 @@ def _vault(server, answer, serves):
     if answer.sealed:
         return
     found = _get(server, "/v1/sys/leader")
-    answer.commit_index = answer.last_log_index = found["raft_committed_index"]
-    answer.applied_index = found["raft_applied_index"]
+    answer.last_log_index = found["raft_committed_index"]
+    answer.commit_index = answer.applied_index = found["raft_applied_index"]
     if serves:
         autopilot = _get(server, "/v1/sys/storage/raft/autopilot/state")["data"] or {}
         leader = autopilot["servers"][autopilot["leader"]]

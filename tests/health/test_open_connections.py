@@ -78,7 +78,7 @@ def test_the_page_calls_the_quorum_lost_when_the_commits_stop():
 
 
 def test_entries_that_are_not_applied_prove_no_quorum():
-    """Vault's commit index grows with each write that the leader stores, even without a majority."""
+    """A program's commit index can count each write that the leader stores, even without a majority."""
     sidecars = Busy()
     sidecars.applies = False
     assert page(firewalled(sidecars).run(15), "n1").problem.title.endswith("The quorum is lost.")

@@ -88,7 +88,7 @@ def test_the_adapter_returns_identity_status_and_members_of_each_server(cluster,
     for node, reader in readers.items():
         status = reader.until("a term", lambda status: status.term is not None)
         terms.add(status.term)
-        assert 0 < status.applied_index <= status.commit_index
+        assert 0 < status.applied_index <= status.last_log_index
         assert (status.fsm_pending, status.protocol_version, status.heartbeats) == (0, 3, False)
         assert reader.identity == NodeIdentity(node.id, node.address, 5.0)
         servers = {each.id: (each.address, each.suffrage) for each in reader.configuration.servers}
@@ -100,7 +100,7 @@ def test_the_adapter_returns_identity_status_and_members_of_each_server(cluster,
 
 def test_the_applied_index_of_each_server_increases_after_a_write(cluster, readers):
     leader = cluster.leader()
-    before = readers[leader].until("the commit index", lambda status: status.commit_index).commit_index
+    before = readers[leader].until("the log index", lambda status: status.last_log_index).last_log_index
     assert leader.put("key", "value")
     for reader in readers.values():
         reader.until(f"more than index {before}", lambda status: (status.applied_index or 0) > before)
@@ -112,7 +112,7 @@ def test_without_a_token_the_role_is_unknown_and_hints_name_the_paths_that_need_
         reader = Reader(node, token)
         status = reader.status()
         assert (status.role, status.leader_id, status.term) == (Role.UNKNOWN, None, None)
-        assert status.commit_index is not None
+        assert status.last_log_index is not None
         assert (reader.identity, reader.configuration) == (None, None)
         assert {path: "needs a token" in hint for path, hint in reader.adapter.hints.items()} == {
             "/v1/sys/storage/raft/configuration": True,

@@ -318,5 +318,5 @@ def _last_log_index(logs: LogPositions, term: int, now: float) -> int | None:
             if has_recent_log(member, now) and (member.term or term) >= term
         ]
     elif leader is not None and leader in logs.members:
-        indexes = [logs.members[leader].last_log_index, None if status is None else status.commit_index]
+        indexes = [logs.members[leader].last_log_index, None if status is None else status.committed]
     return max((index for index in indexes if index is not None), default=None)

@@ -76,6 +76,8 @@ OF_WRITE_PROBE: Final = (
 
 _T = TypeVar("_T")
 _Lasting = NodeIdentity | Configuration | ServerOpinion
+Leadership = tuple[object, ...]
+"""Values that change when a node gets another leader, such as its address. Empty without a leader."""
 
 
 class Condition(StrEnum):
@@ -298,6 +300,8 @@ class Adapter(ABC):
         """What the server's in-memory metrics show, for ``doctor``."""
         self.situation = Situation()
         """What the sidecar knows from its other sources. ``source.py`` sets it before each poll."""
+        self.leadership: Leadership | None = ()
+        """The node's leadership in the last poll. None if only :meth:`ask_leadership` can tell."""
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
         self._changes = ChangeFilter()
@@ -355,6 +359,17 @@ class Adapter(ABC):
             self.hints[key] = hint
         else:
             self.hints.pop(key, None)
+
+    async def ask_leadership(self, api: Api) -> Leadership:
+        """Request the value for ``leadership`` after a failed poll. NodeError if that fails too."""
+        return ()
+
+    async def ask_identity(self, api: Api) -> Sequence[str] | None:
+        """Request the ids that identify the data of the node's leader. NodeError if that fails.
+
+        The result is empty if the leader has no identity yet, and None if it will never have one.
+        """
+        return None
 
     @property
     def may_wait(self) -> bool:

@@ -111,7 +111,7 @@ class Api:
     It adds each answer that it returns to the list. Without a recent one, it raises TimeoutError, like the
     timeout of a poll.
     """
-    _joins = False
+    _joins = _is_apart = False
 
     def __init__(
         self,
@@ -167,12 +167,18 @@ class Api:
         other.timeout, other._joins, other.late_answers = timeout, True, None
         return other
 
+    def apart(self, timeout: float) -> Api:
+        """Return the same API like :meth:`patient`, for requests that no request of a poll may wait for."""
+        other = self.patient(timeout)
+        other._is_apart = True
+        return other
+
     async def get(self, path: str) -> HttpAnswer:
         """Send a GET request. NodeError if it fails, or if the response is a redirect or too large."""
         if self.throttle is None:
             return await self._send("GET", path, self.timeout)
         request = partial(self._send, "GET", path, max(self.timeout, PATIENCE))
-        key = path, *self._headers
+        key = path, self._is_apart, *self._headers
         if self.late_answers is not None:
             if (exchange := self.throttle.latest(key, request)) is None:
                 raise TimeoutError

@@ -2,19 +2,29 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 from msgspec import Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import WriteRequest, parse_heartbeat_timeout, read
+from raft_exporter.sources.node_api.adapter import (
+    WriteRequest,
+    decode,
+    parse_heartbeat_timeout,
+    read,
+    successful,
+)
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.commit_signs import ConsistentRead
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import LEADER, SELF, Agent, ClientAgentError, OwnServer
 from raft_exporter.sources.raft_stats import GoDuration, Id, RaftAddress, RaftStats
+
+CA_ROOTS: Final = "/v1/connect/ca/roots"
+_NO_CONNECT: Final = b"Connect must be enabled"
 
 
 class _Config(Struct, frozen=True, rename="pascal"):
@@ -55,7 +65,12 @@ class _Self(Struct, frozen=True, rename="pascal"):
     member: GossipMember = GossipMember()
 
 
+class _Roots(Struct, frozen=True, rename="pascal"):
+    trust_domain: str = ""
+
+
 _SELF: Final = Decoder(_Self)
+_ROOTS: Final = Decoder(_Roots)
 
 
 class ConsulAdapter(Agent):
@@ -108,6 +123,13 @@ class ConsulAdapter(Agent):
         The string is empty while the cluster has no leader.
         """
         return isinstance(answer, str)
+
+    async def ask_identity(self, api: Api) -> Sequence[str] | None:
+        """Request the trust domain of Connect, which a rotation of the CA keeps. None without Connect."""
+        answer = await api.get(CA_ROOTS)
+        if answer.status == 404 or (answer.status != 200 and _NO_CONNECT in answer.body[:1024]):
+            return None
+        return [decode(CA_ROOTS, successful(CA_ROOTS, answer), _ROOTS).trust_domain]
 
     async def _own(self, api: Api) -> OwnServer:
         found = await read(api, SELF, _SELF)

@@ -41,6 +41,7 @@ from raft_exporter.sources.node_api.adapter import (
     UNKNOWN_PROMOTIONS,
     Adapter,
     Condition,
+    Leadership,
     OptionalHint,
     address_of,
     configuration,
@@ -167,6 +168,8 @@ class Agent(Adapter):
         self._polls_with_leader = 1
         """The number of consecutive polls that have succeeded and found the same leader."""
         self._leader: str | None = None
+        self._term: int | None = None
+        """The last term that the agent has reported."""
         self._names: dict[str, str] = {}
         """The name of each known server id. It can be empty."""
         self._servers: tuple[Server, ...] = ()
@@ -199,7 +202,7 @@ class Agent(Adapter):
 
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the agent. NodeError if it does not answer, or is not a server."""
-        due = self._changes.begin()
+        due, self.leadership = self._changes.begin(), None
         self._refused = {path: left - 1 for path, left in self._refused.items() if left > 1}
         polls_with_leader, self._polls_with_leader = self._polls_with_leader, 0
         last_role, self._role = self._role, None
@@ -227,6 +230,8 @@ class Agent(Adapter):
             self._refused.clear()
         identity = self._identity(api, own)
         status = self._status(own, leader_address, identity)
+        self._term = status.term or self._term
+        self.leadership = self._leadership(leader_address)
         if self.refused_token:
             age = self._commit_sign.age(api.without(self.auth_header), received_at)
             status = replace(status, commit_age=age)
@@ -251,6 +256,14 @@ class Agent(Adapter):
         now = asyncio.get_running_loop().time()
         news, logs = self._changes.news(opinion, identity, members), self._autopilot.new_logs(now)
         return [*news, *main_loop, *logs, replace(status, age=now - received_at)]
+
+    async def ask_leadership(self, api: Api) -> Leadership:
+        """Request the leader's address, which needs no token. NodeError if that fails."""
+        return self._leadership(await self._leader_address(api))
+
+    def _leadership(self, leader_address: str | None) -> Leadership:
+        # A restore of another cluster's snapshot keeps the leader and the term, but replaces the tokens.
+        return (leader_address, self._term, bool(self.refused_token)) if leader_address else ()
 
     async def _opinion(
         self, api: Api, own: OwnServer | None, members: Configuration | None, role: Role

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Annotated, Final
 
 from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import WriteRequest, read
+from raft_exporter.sources.node_api.adapter import WriteRequest, decode, read, successful
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.commit_signs import AppliedIndex
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, ClientAgentError, OwnServer
 from raft_exporter.sources.raft_stats import RaftAddress, RaftStats
+
+PUBLIC_KEYS: Final = "/.well-known/jwks.json"
 
 
 class _Nomad(Struct, frozen=True):
@@ -52,7 +55,16 @@ class _Self(Struct, frozen=True):
     config: _Config = _Config()
 
 
+class _Key(Struct, frozen=True):
+    kid: str = ""
+
+
+class _Keys(Struct, frozen=True):
+    keys: list[_Key] | None = None
+
+
 _SELF: Final = Decoder(_Self)
+_KEYS: Final = Decoder(_Keys)
 
 
 class NomadAdapter(Agent):
@@ -90,6 +102,13 @@ class NomadAdapter(Agent):
     def recognizes(answer: object) -> bool:
         """Return whether the answer is a list of regions."""
         return isinstance(answer, list) and bool(answer) and all(isinstance(each, str) for each in answer)
+
+    async def ask_identity(self, api: Api) -> Sequence[str] | None:
+        """Request the ids of the keyring's keys. None if this version of Nomad does not publish them."""
+        answer = await api.get(PUBLIC_KEYS)
+        if answer.status == 404:
+            return None
+        return [key.kid for key in decode(PUBLIC_KEYS, successful(PUBLIC_KEYS, answer), _KEYS).keys or ()]
 
     async def _own(self, api: Api) -> OwnServer:
         found = await read(api, SELF, _SELF)

@@ -37,6 +37,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.sources.node_api.adapter import OPTIONAL_SHARE, Adapter, Condition, Product
 from raft_exporter.sources.node_api.client import REASONS, TIMEOUT_SHARE, Api, Poller, TokenFile
+from raft_exporter.sources.node_api.cluster_identity import IdentityReader
 from raft_exporter.sources.node_api.new_connection import NewConnections
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.node_api.patient_request import PatientRequest
@@ -122,10 +123,18 @@ class NodeSource(Poller):
         self._late_polls = 0
         """How many polls in a row have passed on a late status."""
         self._sealed = False
+        self._identity = IdentityReader(take)
         self.new_connections = NewConnections(self._url, config.api.tls.server_name)
         self.token: Secret | None = None
         """The token in use: from the login, the token file or the environment."""
         self.keeper = TokenKeeper(config.api.login, self._connect, lambda: self.token)
+
+    async def run(self) -> None:
+        """Poll until cancelled."""
+        try:
+            await super().run()
+        finally:
+            self._identity.close()
 
     async def keep_token(self) -> None:
         """Keep the token valid, until cancelled, if the system needs that."""
@@ -210,7 +219,10 @@ class NodeSource(Poller):
                 adapter.situation = self._situation()
                 api = await self._connect(patience, self.token)
                 api.late_answers = late_answers
-                evidence = await adapter.ask(api)
+                try:
+                    evidence = await adapter.ask(api)
+                finally:
+                    self._identity.update(adapter, api)
         except SealedError:
             self._sealed = True
             self._answered.set()

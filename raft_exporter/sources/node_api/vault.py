@@ -96,6 +96,7 @@ from raft_exporter.sources.node_api.vault_answers import (
     Terms,
     ask_any_health,
     ask_autopilot,
+    ask_health,
     ask_leader,
     ask_metrics,
     ask_moved,
@@ -305,6 +306,7 @@ class VaultAdapter(Adapter):
         loop = asyncio.get_running_loop()
         began = loop.time()
         self._changes.begin()
+        self.leadership = ()
         health = await self._begin(api)
         leader, _, _, _, main_loop, logs = await asyncio.gather(
             self._optional(LEADER, ask_leader, api),
@@ -333,6 +335,10 @@ class VaultAdapter(Adapter):
             self._intervals.reset()
         if leader is not None:
             self._active = leader.is_self, leader.address
+        # Without a token, only sys/leader and sys/health show that there is a leader.
+        active = "" if leader is None else leader.address
+        if status.leader_id or (status.leader_id is None and (active or not health.standby)):
+            self.leadership = status.leader_address or active, health.standby, health.cluster_id
         names_same_leader = leader is None or leader.address in {"", status.leader_address}
         self._is_settled = bool(status.leader_id) and names_same_leader and self._failed_forwarding is None
         identity = None if own_id is None else NodeIdentity(own_id, self._address, self._heartbeat_timeout)
@@ -347,6 +353,14 @@ class VaultAdapter(Adapter):
         is_current = logs is not None and logs.leader == status.leader_id
         of_members = member_logs(logs, status.age) if logs is not None and is_current else []
         return [*news, *main_loop, *of_members, *self._served(api, health, leader, loop.time()), status]
+
+    async def ask_identity(self, api: Api) -> Sequence[str] | None:
+        """Request the cluster's id. NodeError if the node is sealed.
+
+        A standby reads it from its own storage. That is also its leader's id, because the Raft port admits
+        only servers with the keys from that storage.
+        """
+        return [(await ask_health(api)).cluster_id]
 
     async def _begin(self, api: Api) -> Health:
         """Request ``sys/health``, and decide which of the audited requests are due in this poll."""
@@ -530,7 +544,7 @@ class VaultAdapter(Adapter):
         return NodeStatus(
             role=leadership.role,
             term=self._terms.current(term, leadership.leader_id),
-            commit_index=None if leader is None else leader.raft_committed_index or None,
+            last_log_index=None if leader is None else leader.last_log_index or None,
             applied_index=None if leader is None else leader.raft_applied_index or None,
             fsm_pending=metrics.fsm_pending,
             leader_id=leadership.leader_id,
@@ -595,9 +609,9 @@ class VaultAdapter(Adapter):
         self, api: Api, health: Health, leader: Leader | None, servers: Servers | None
     ) -> None:
         """Raise NodeError if the node does not use Raft. If it never reports its members, tell ``doctor``."""
-        # A committed index proves that the node uses Raft, because other storage backends report none. A
+        # A log index proves that the node uses Raft, because other storage backends report none. A
         # server that uses Raft only as its ha_storage is recognized by its list of members instead.
-        has_index = leader is not None and leader.raft_committed_index > 0
+        has_index = leader is not None and leader.last_log_index > 0
         self._has_raft = self._has_raft or has_index or servers is not None
         if not self._has_raft and (await ask_seal_status(api)).storage_type != "raft":
             needs = "or, if only ha_storage is Raft, a token that can read the members"

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from typing import Annotated, Final
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 from msgspec.structs import replace
 
@@ -121,7 +121,8 @@ class Leader(Struct, frozen=True):
     leader_address: Annotated[str, Meta(max_length=512)] = ""
     """The URL to which a standby redirects."""
     leader_cluster_address: Annotated[str, Meta(max_length=512)] = ""
-    raft_committed_index: _Index = 0
+    last_log_index: _Index = field(default=0, name="raft_committed_index")
+    """The end of the stored log. In spite of the field's name, it includes entries that are not committed."""
     raft_applied_index: _Index = 0
 
     @property

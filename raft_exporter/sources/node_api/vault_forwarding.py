@@ -47,17 +47,17 @@ _NOTICE: Final = 2.0
 
 So its report proves a working leader only if it dates from at least this long after forwarding began to fail.
 """
-_COMMITS: Final = 3
-"""In how many polls the commit index must grow to prove that a leader works.
+_GROWTHS: Final = 3
+"""In how many polls a standby's log must grow to prove that a leader works.
 
-One is not enough: a leader that fails to become active commits too, but only briefly.
+One is not enough: a leader that fails to become active sends entries too, but only briefly.
 """
-_COMMIT_VALID: Final = 3.0
-"""Seconds for which the last growth of the commit index still shows that the leader works."""
+_GROWTH_VALID: Final = 3.0
+"""Seconds for which the last growth of the log still shows that the leader works."""
 _RECENT_POLLS: Final = 3
 """By how many polls a standby may lag behind the leader's reported log index, and still count as following.
 
-The standby's commit index is compared with the oldest of this many log indexes from the leader's sidecar.
+The standby's log index is compared with the oldest of this many log indexes from the leader's sidecar.
 """
 _REDIRECT_PAUSE: Final = 5.0
 """Seconds between two tests whether a standby's redirect leads to an active node, and their timeout."""
@@ -135,9 +135,9 @@ class FailedForwarding:
         self._redirect_fails = False
         self._test: asyncio.Task[None] | None = None
         self._tested_at = NEVER
-        self._began = self._committed_at = now
-        self._commit_index = active.raft_committed_index
-        self._commits = 0
+        self._began = self._grew_at = now
+        self._log_index = active.last_log_index
+        self._growths = 0
         self._leader_indexes: deque[int] = deque(maxlen=_RECENT_POLLS)
 
     def followed_address(
@@ -149,21 +149,21 @@ class FailedForwarding:
         what the leader's sidecar reports. Either of two facts proves a leader:
 
         - The report of the leader's sidecar confirms it (:meth:`_is_confirmed_by`).
-        - The standby's commit index keeps growing.
+        - The standby's log keeps growing. Only a leader sends it entries.
 
         ``has_no_active`` means that the standby knows no active node. Only the report counts in that case,
-        because a leader that never becomes active commits entries too.
+        because a leader that never becomes active sends entries too.
         """
-        if active.raft_committed_index > self._commit_index:
-            self._commit_index, self._committed_at = active.raft_committed_index, now
-            self._commits += 1
+        if active.last_log_index > self._log_index:
+            self._log_index, self._grew_at = active.last_log_index, now
+            self._growths += 1
         if reporting is not None:
             self._leader_indexes.append(reporting.log_index)
             if self._is_confirmed_by(reporting, now):
                 return reporting.address
-        keeps_committing = self._commits >= _COMMITS and now - self._committed_at < _COMMIT_VALID
+        keeps_growing = self._growths >= _GROWTHS and now - self._grew_at < _GROWTH_VALID
         awaits_report = reporting is not None and not self._names_member  # only a report can name the leader
-        return self.active_address if keeps_committing and not (has_no_active or awaits_report) else ""
+        return self.active_address if keeps_growing and not (has_no_active or awaits_report) else ""
 
     def outlasts_election(self, heartbeat_timeout: float, now: float) -> bool:
         """Return whether forwarding has been failing for at least three HeartbeatTimeouts.
@@ -193,15 +193,15 @@ class FailedForwarding:
     def _is_confirmed_by(self, reporting: ReportingLeader, now: float) -> bool:
         """Return whether the report of the leader's sidecar proves that this standby follows that leader.
 
-        This proof works even in an idle cluster, whose commit index does not grow. It has three conditions:
+        This proof works even in an idle cluster, whose log does not grow. It has three conditions:
 
         - The reporting leader is the node that this standby names as active. This condition is skipped if the
           standby's answer has no member's address.
         - The report dates from at least ``_NOTICE`` seconds after forwarding began to fail.
-        - This standby's commit index has reached the log index that the leader reported a few polls ago.
+        - This standby's log has reached the log index that the leader reported a few polls ago.
         """
         return (
             (self.active_address == reporting.address or not self._names_member)
             and now - reporting.age >= self._began + _NOTICE
-            and self._commit_index >= self._leader_indexes[0]
+            and self._log_index >= self._leader_indexes[0]
         )

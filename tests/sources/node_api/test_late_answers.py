@@ -2,17 +2,16 @@
 
 import asyncio
 from collections import Counter
-from contextlib import asynccontextmanager
 
 import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeStatus, RequestServed, Role, StatusLost
 from raft_exporter.cluster.node import LATE_VALID
-from raft_exporter.sources.node_api.source import SOURCE, ApiTiming
+from raft_exporter.sources.node_api.source import SOURCE
 from raft_exporter.sources.node_api.vault_token import NO_FORWARDING
 from tests.sources.node_api.bodies import CONSUL, NOMAD, RQLITE, captured
-from tests.sources.node_api.fake import Node, denied, hangs, idle_clock, returns
-from tests.sources.node_api.running_source import beside
+from tests.sources.node_api.fake import Node, denied, hangs, returns
+from tests.sources.node_api.running_source import of, polled
 from tests.sources.node_api.vault_answers import (
     CONFIGURATION,
     HEALTH,
@@ -52,23 +51,6 @@ def redirecting_standby():
         return await (redirect if NO_FORWARDING in request.headers else returns(configuration()))(request)
 
     return standby(configuration=forwards, health=health(ha_connection_healthy=True))
-
-
-@asynccontextmanager
-async def polled(node, **config):
-    """Yield the source, and a function that polls once a second and returns the evidence of each poll."""
-    with idle_clock(longest_wait=0.002):
-        async with beside(node, **config) as source:
-            source.timing = ApiTiming(1.0, 0.8)
-
-            async def polls(count):
-                return [(await asyncio.gather(source.update(), asyncio.sleep(1)))[0] for _ in range(count)]
-
-            yield source, polls
-
-
-def of(kind, *polls):
-    return [each for evidence in polls for each in evidence if isinstance(each, kind)]
 
 
 @pytest.fixture

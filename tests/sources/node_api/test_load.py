@@ -20,7 +20,7 @@ from raft_exporter.sources.node_api.throttle import Throttle
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from tests.sources.fakes import advance
 from tests.sources.node_api.bodies import consul_self, nomad_self, rqlite_status
-from tests.sources.node_api.fake import Node, ask_once, asking, returns
+from tests.sources.node_api.fake import Node, ask_once, asking, idle_clock, returns
 from tests.sources.node_api.running_source import beside
 from tests.sources.node_api.vault_answers import (
     AUTOPILOT,
@@ -132,7 +132,7 @@ async def test_the_last_answers_apply_between_two_requests():
         node.answers[LEADER] = leader(index=40)
         assert await audited(node, polls, 5) == {}
         status = (await polls()).status
-    assert (status.role, status.leader_id, status.term, status.commit_index) == (Role.FOLLOWER, "n1", 3, 40)
+    assert (status.role, status.leader_id, status.term, status.last_log_index) == (Role.FOLLOWER, "n1", 3, 40)
 
 
 @pytest.mark.parametrize("change", ["another source", "health", "active node"])
@@ -162,12 +162,13 @@ async def test_a_new_problem_is_watched_in_each_poll_and_then_less():
 
 async def test_after_a_refusal_of_a_rate_limit_a_problem_causes_no_burst_of_requests():
     node = standby(leader=returns({"errors": ["rate limit quota exceeded"]}, 429))
-    async with beside(node, kind="vault") as source:
-        for _ in range(20):
-            await source.update()
-        assert "status 429" in source.throttle.reason
+    with idle_clock():
+        async with beside(node, kind="vault") as source:
+            for _ in range(20):
+                await source.update()
+            assert "status 429" in source.throttle.reason
     found = Counter(node.paths())
-    assert (found[HEALTH], found[CONFIGURATION]) == (20, 4)
+    assert (found[HEALTH], found[CONFIGURATION]) == (21, 4), "one request reads the cluster's identity"
     assert found[LEADER] < 5, "a busy machine can end a pause"
     assert source.inputs.requests == found.total()
 

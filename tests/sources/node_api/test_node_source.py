@@ -20,6 +20,7 @@ from raft_exporter.config.urls import parse_api_url
 from raft_exporter.runtime.errors import ConfigError, NodeError
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.client import TokenFile
+from raft_exporter.sources.node_api.consul import CA_ROOTS
 from raft_exporter.sources.node_api.registry import class_of, detect_system, headers_of
 from raft_exporter.sources.node_api.source import SOURCE, ApiTiming
 from tests.sources.fakes import rejected
@@ -131,7 +132,8 @@ async def test_the_token_is_read_again_when_its_file_changes_and_never_logged(tm
                 file.write_text(f"{token}\n")
                 node.headers.clear()
                 await source.update()
-                assert {headers["X-Consul-Token"] for headers in node.headers} == {token}
+                sent = zip(node.paths(), node.headers, strict=True)
+                assert {headers["X-Consul-Token"] for path, headers in sent if path != CA_ROOTS} == {token}
             file.write_text("two secret\nlines\n")
             await source.update()
             assert rejected(source.inputs) == {"token_file": 2}

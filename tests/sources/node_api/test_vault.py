@@ -73,8 +73,8 @@ async def test_a_follower_is_read():
     assert found.members == Configuration(servers, needs_leader=True)
     status = found.status
     assert (status.role, status.leader_id, status.leader_address) == (Role.FOLLOWER, "n1", "127.0.0.1:28301")
-    assert (status.term, status.commit_index, status.applied_index, status.fsm_pending) == (3, 33, 33, 0)
-    assert (status.protocol_version, status.last_log_index, status.last_contact) == (3, None, None)
+    assert (status.term, status.last_log_index, status.applied_index, status.fsm_pending) == (3, 33, 33, 0)
+    assert (status.protocol_version, status.commit_index, status.last_contact) == (3, None, None)
     assert status.heartbeats is False
     assert 0 <= status.age < 10
 
@@ -189,7 +189,7 @@ async def test_an_elected_node_is_the_leader_before_it_is_active():
     api = Direct({HEALTH: GOOD[HEALTH], CONFIGURATION: configuration("n2"), METRICS: metrics}, HASTE)
     found = await ask(VaultAdapter(), api)
     assert (found.status.role, found.status.leader_id) == (Role.LEADER, "n2")
-    assert (found.status.commit_index, found.status.applied_index, found.hints) == (None, None, {})
+    assert (found.status.last_log_index, found.status.applied_index, found.hints) == (None, None, {})
 
 
 async def test_contradicting_answers_give_no_role():
@@ -216,7 +216,7 @@ async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
     alone = returns({"ha_enabled": True, "is_self": False, "raft_committed_index": 38})
     again = standby(leader=alone, configuration=STARTING, metrics=FORWARDED_METRICS)
     (status,) = (await poll(again, adapter)).evidence
-    assert (status.role, status.leader_id, status.term, status.commit_index) == (Role.UNKNOWN, "", None, 38)
+    assert (status.role, status.leader_id, status.term, status.last_log_index) == (Role.UNKNOWN, "", None, 38)
 
 
 @pytest.mark.parametrize(
@@ -245,7 +245,7 @@ async def test_without_a_token_a_standby_reports_only_its_indices():
     found = await poll(standby(configuration=forwards_to_leader(DENIED), metrics=FORWARDED_METRICS))
     _, status = found.evidence
     assert (status.role, status.leader_id, status.term) == (Role.UNKNOWN, None, None)
-    assert (status.commit_index, status.applied_index) == (33, 33)
+    assert (status.last_log_index, status.applied_index) == (33, 33)
     assert "read on sys/storage/raft/configuration" in found.hints[CONFIGURATION]
     assert "read on sys/metrics" in found.hints[METRICS]
 
@@ -345,7 +345,7 @@ async def test_a_restart_resets_the_state_counters():
 async def test_an_endpoint_that_hangs_does_not_take_the_whole_poll():
     found = await ask(VaultAdapter(), Direct({path: GOOD[path] for path in (HEALTH, LEADER)}, HASTE))
     _, status = found.evidence
-    assert (status.role, status.commit_index, found.hints) == (Role.UNKNOWN, 33, {})
+    assert (status.role, status.last_log_index, found.hints) == (Role.UNKNOWN, 33, {})
     assert status.age >= HASTE / 2
 
 
@@ -361,7 +361,7 @@ async def test_another_storage_type_is_an_error():
 async def test_a_cluster_that_uses_raft_only_for_ha_is_read():
     """sys/leader has no indices then, and the storage_type is that of the data."""
     found = await poll(active(leader=NO_INDEX, seal=storage("postgresql")))
-    assert (len(found.members.servers), found.status.role, found.status.commit_index) == (
+    assert (len(found.members.servers), found.status.role, found.status.last_log_index) == (
         3,
         Role.LEADER,
         None,
@@ -371,7 +371,7 @@ async def test_a_cluster_that_uses_raft_only_for_ha_is_read():
 async def test_the_storage_type_is_requested_once():
     adapter, server = VaultAdapter(), active(leader=NO_INDEX, seal=storage("raft"), configuration=DENIED)
     for is_first in (True, False):
-        assert (await poll(server, adapter)).status.commit_index is None
+        assert (await poll(server, adapter)).status.last_log_index is None
         assert (SEAL_STATUS in server.paths()) is is_first
 
 
@@ -703,3 +703,8 @@ async def test_the_product_of_a_sealed_server_is_known_so_that_its_steps_name_it
 @pytest.mark.parametrize(("node", "is_standby"), [(standby, True), (active, False)])
 async def test_the_status_says_whether_the_server_is_a_standby(node, is_standby):
     assert (await poll(node())).status.standby is is_standby
+
+
+async def test_entries_that_a_cut_off_leader_only_stores_do_not_count_as_committed():
+    status = (await poll(active(leader=leader(is_self=True, index=61, raft_committed_index=114)))).status
+    assert (status.log_index, status.committed, status.commit_index) == (114, 61, None)
