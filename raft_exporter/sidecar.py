@@ -54,6 +54,7 @@ from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID, UnnamedNode
+from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EntryKind, EventLog
@@ -129,6 +130,7 @@ class Sidecar:
         """The id of the node whose state was in the database. None once this node has reported its own id."""
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
+        self._acceptances = AcceptanceService(self.state, self._events, self._wall, self._now)
         self._access = Access(self._rejected)
         self._lookups = NameLookups()
         self._others = OtherSidecars(
@@ -307,8 +309,11 @@ class Sidecar:
                 self._node.write_probe.log.missed()
 
     def _add(self, evidence: Evidence, now: float) -> None:
+        identity = self.state.history.identity.ids
         self._evidence.add_evidence(evidence, now)
         self.state.take(evidence, now)
+        if self.state.history.identity.ids != identity:
+            self._store.save_soon()
 
     def _tick(self) -> None:
         """Run the failure detector and the health checks once.
@@ -341,6 +346,7 @@ class Sidecar:
         self._events.record_leader(self.state, now)
         self._events.record_seals(self.state, now)
         self._events.record_addresses(self.state, now)
+        self._acceptances.update()
         if transitions or self.health.is_due(self.state, now):
             self._check_health(now)
         if self.state.isolated is not isolated:
@@ -451,6 +457,9 @@ class Sidecar:
         """
         self._events.log.restore(stored.events)
         self.health.writes.restore(stored.writes, stored.measured_writes)
+        if stored.history is not None:
+            self.state.history.restore(stored.history, self._wall(), self._now())
+            self._acceptances.update(is_restored=True)
         stored_node = stored.memory.node if stored.memory is not None else None
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
@@ -481,6 +490,7 @@ class Sidecar:
             writes=tuple(self.health.writes.inferred),
             measured_writes=tuple(self.health.writes.measured),
             roster=self.state.roster.remember() if is_trusted else None,
+            history=self.state.history.remember(self._wall(), self._now()),
         )
 
     def _check_stored_node(self, node: str) -> None:
@@ -517,6 +527,7 @@ class Sidecar:
             ready=self.ready,
             events=self._events.log,
             overrides=self.overrides,
+            acceptances=self._acceptances,
             writes=lambda: self.health.writes.inferred,
             measured_writes=lambda: self.health.writes.measured,
             mutes=self._mutes,

@@ -117,18 +117,19 @@ _OWN_CONDITIONS: Final = {
 
 _SPLIT: Final = 'ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}'
 _TWO_CLUSTERS: Final = f'last_over_time(raft_cluster_alert{{raft_check="two_clusters"}}[{PAGE_RANGE}s]) >= 2'
+_DATA_LOST: Final = 'raft_cluster_alert{raft_check="data_lost"} >= 2'
 _UNKNOWN: Final = 'ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}'
 _COVERED_BY: Final = {
     QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT),
     VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT),
     # The alert RaftQuorumLost can outlast its problem until a sidecar can judge, and would hide a new step.
-    WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT),
+    WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT, _DATA_LOST),
     NODE_ISOLATED: (
         'ALERTS{alertname=~"RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk", alertstate="firing"}',
     ),
     SOURCE_DOWN: (_UNKNOWN,),
-    TOKEN_REFUSED: (_UNKNOWN, _SPLIT),
-    STATE_UNKNOWN: (_UNKNOWN, _SPLIT),
+    TOKEN_REFUSED: (_UNKNOWN, _SPLIT, _DATA_LOST),
+    STATE_UNKNOWN: (_UNKNOWN, _SPLIT, _DATA_LOST),
 }
 """The alerts that cover that of a check, although its sidecar can't know that they fire.
 

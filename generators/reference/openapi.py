@@ -20,10 +20,12 @@ from raft_exporter.sources.sidecars.proof import SCHEME
 from raft_exporter.sources.sidecars.report import ReportDocument
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
+    AcceptanceState,
     ActiveOverrides,
     Checkup,
     Events,
     Fault,
+    LossAccepted,
     OverrideCleared,
     OverrideSet,
     Uptime,
@@ -31,7 +33,7 @@ from raft_exporter.views.api_responses import (
 )
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.discovery import TargetGroup
-from raft_exporter.web.api import DEFAULT_EVENTS, LAST_NUMBER, WantedOverride
+from raft_exporter.web.api import DEFAULT_EVENTS, LAST_NUMBER, WantedAcceptance, WantedOverride
 from raft_exporter.web.app import SERIES
 from raft_exporter.web.stream import Hello
 
@@ -59,6 +61,9 @@ _ANSWERS: Final = (
     OverrideSet,
     OverrideCleared,
     WantedOverride,
+    AcceptanceState,
+    LossAccepted,
+    WantedAcceptance,
     TargetGroup,
     Override,
     ReportDocument,
@@ -110,6 +115,7 @@ _STATUSES: Final = {
     403: "No token for changes is configured, or the client certificate is not allowed.",
     404: "The member does not exist or has no override.",
     408: "The body was not received in time.",
+    409: "No loss of data is open.",
     413: "The body is too large.",
     415: "The body is not application/json.",
     422: "The reload failed. The previous configuration stays in use.",
@@ -255,6 +261,16 @@ def _paths() -> _Json:
                 ("post", "Raise the test alert. It ends after ten minutes, or with DELETE."),
                 ("delete", "End the test alert."),
             )
+        },
+        "/api/v1/accept-loss": {
+            "get": _get("Which other sidecars lack the last acceptance.", _json(_ref("AcceptanceState"))),
+            "post": _operation(
+                "Accept the open loss of data, or announce one.",
+                _json(_ref("LossAccepted")),
+                *(400, 408, 409, 413, 415),
+                security=_CHANGING,
+                requestBody={"required": True, "content": _json(_ref("WantedAcceptance"))},
+            ),
         },
         "/api/v1/overrides": {"get": _get("The active overrides.", _json(_ref("ActiveOverrides")))},
         "/api/v1/overrides/{peer}": {

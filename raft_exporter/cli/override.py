@@ -83,13 +83,14 @@ def set_override(
     until = local_time(override.expires_at)
     show(f"{client.name_of(override.peer)} is {state} until {until} by {override.author}: {override.reason}")
     if not answer.stored:
-        _warn_not_stored(answer.store_error)
+        warn_not_stored(answer.store_error)
     # The override is already set, so the command does not fail if it can't find the other sidecars.
     with suppress(ClientError):
         show(describe_sharing(client, override)[1])
 
 
-def _warn_not_stored(error: str) -> None:
+def warn_not_stored(error: str) -> None:
+    """Say that a change is not in the sidecar's database. ``error`` is empty if there is no database."""
     if error:
         text = f"this sidecar loses the change if it restarts before it can write its database: {error}"
     else:
@@ -151,7 +152,7 @@ def clear_override(client: SidecarClient, peer: str, reason: str | None, author:
     answer = client.clear_override(peer, author, reason)
     show(f"the override of {client.name_of(answer.peer)} is cleared")
     if not answer.stored:
-        _warn_not_stored(answer.store_error)
+        warn_not_stored(answer.store_error)
 
 
 @override.command("list", epilog="Example: raft-exporter override list")

@@ -27,6 +27,9 @@ MAX_ADDRESS: Final = 1024
 MAX_VOTERS: Final = 99
 """The largest number of voters that a setting or a report may state."""
 
+MAX_IDENTITY_IDS: Final = 64
+"""The most ids in the identity of a cluster's data."""
+
 _Row = TypeVar("_Row")
 Rows = Annotated[tuple[_Row, ...], Meta(max_length=MAX_ENTRIES)]
 Age = Annotated[float, Meta(ge=0, le=1e12)]
@@ -34,6 +37,7 @@ Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
 Id = Annotated[str, Meta(min_length=1, max_length=MAX_ID)]
 Name = Annotated[str, Meta(max_length=MAX_ID)]
 Address = Annotated[str, Meta(max_length=MAX_ADDRESS)]
+Identity = Annotated[tuple[Id, ...], Meta(max_length=MAX_IDENTITY_IDS)]
 
 
 def expires_soon(left: float, lifetime: float | None) -> bool:
@@ -186,6 +190,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
       ``commit_index`` sets it.
     - ``late_by``: 0 unless the status comes from answers that missed their poll. It is then the number of
       seconds from the oldest request, which ``age`` counts from, to the newest answer.
+    - ``log_in_memory``: the program does not store its log, so it loses that by design when all nodes stop.
     """
 
     role: Role
@@ -209,6 +214,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     commit_age: float | None = None
     forwarded_age: float | None = None
     late_by: float = 0.0
+    log_in_memory: bool = False
 
     @property
     def log_index(self) -> int | None:
@@ -697,6 +703,37 @@ class StepTimes(Struct, frozen=True):
     """The mean seconds of a round trip to the leader's sidecar. The server's own load does not affect it."""
 
 
+class Acceptance(Struct, frozen=True):
+    """A person has accepted that committed writes are lost, ``age`` seconds ago.
+
+    ``set_at`` is a Unix time by the clock of that host. It only tells two acceptances apart.
+    """
+
+    set_at: Age
+    author: str
+    reason: str
+    announces: bool = False
+    """Whether it also covers a loss that is yet to come."""
+    identity: Identity = ()
+    """The identity of the data that may be lost."""
+    age: Age = 0.0
+
+
+class ReportedHistory(Struct, frozen=True):
+    """What a sidecar knows to have been committed. ``history.py`` explains it."""
+
+    identity: Identity = ()
+    mark: Count | None = None
+    """The highest index that any server has applied."""
+    applied: Count | None = None
+    """The index that the reporter's node has just applied, under a leader."""
+    agrees: bool | None = None
+    """Whether the present leader of the reporter's node has that data. None if that is unknown."""
+    is_current: bool = False
+    """Whether the reporter has lately seen a leader with that data, so that a new sidecar may copy it."""
+    acceptance: Acceptance | None = None
+
+
 ASSESSMENT_KEYS: Final = {
     "abstains": "blind",
     "cant_tell": "unsure",
@@ -789,6 +826,7 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
     forwarded_age: Age | None = None
     """The seconds since a test last showed that the node's requests reach the leader. None without one."""
+    history: ReportedHistory | None = None
 
 
 class Report(Struct, frozen=True, tag=True):

@@ -46,6 +46,7 @@ from raft_exporter.cluster.evidence import (
     TelemetryHeard,
     Timed,
 )
+from raft_exporter.cluster.history import History
 from raft_exporter.cluster.identity import Identities
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.member import HeartbeatSource, Member, Transition, age
@@ -114,6 +115,7 @@ class ClusterState:
         self.mutes = Mutes()
         self.closed_api = ClosedApi()
         self.identities = Identities(self.node, self.members, self.closed_api)
+        self.history = History(self.node)
         self._static = tuple(static)
         self._host_name = ""
         self._held_configuration: Configuration | None = None
@@ -148,8 +150,8 @@ class ClusterState:
             Report: self._take_report,
             OtherReport: self._take_other_report,
             ServerOpinion: self.node.add_opinion,
+            ClusterIdentity: self.history.identity.take,
             SidecarPaused: self._resume,
-            ClusterIdentity: lambda _identity, _now: None,
         }
         self._update_members(now)
 
@@ -208,6 +210,7 @@ class ClusterState:
             if transition is not None and not member.removed:
                 transitions.append(replace(transition, name=self.name_of(peer)))
         self._update_roster(credible, now)
+        self.history.update(self.recent_status(now), [each.server.id for each in self.members.voters], now)
         self.node.set_all_follow(self._all_follow(credible, now), now)
         return transitions
 
@@ -627,6 +630,7 @@ class ClusterState:
             self.inputs.rejected["report", "not_a_member"] += 1
             return
         self._take_other_report(OtherReport(report.reporter, report), now)
+        self.history.hear(report, now)
         reporter.starting_at = now if report.starting else NEVER
         if reporter.removed:
             # The reporter was removed from the cluster, so its report is based on an old Raft configuration.
@@ -640,6 +644,8 @@ class ClusterState:
         else:
             self.reports.take(report, self.thresholds, now)
             self.mutes.take(report, self.expected, now)
+            if report.assessment and report.assessment.history:
+                self.history.take_report(report.assessment.history, report.age, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_own_report(row, now - report.age)
             self._take_answered_ports(report)
@@ -794,6 +800,7 @@ class ClusterState:
                 self._add_main_loop(at)  # only the main loop raises the commit index
         if own := self.own:
             own.add_status(status, at, self.thresholds)
+        self.history.take_status(status, before, now)
         if node.has_leader:
             self._trust_own_configuration(at)
         if status.last_contact is not None and status.role is Role.FOLLOWER:

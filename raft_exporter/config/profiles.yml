@@ -28,6 +28,7 @@ vault: &vault
     Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with vault operator raft
     snapshot restore -force. You need the unseal keys or the seal of the old cluster.
   non_voter_setting: retry_join_as_non_voter from its configuration
+  save_data: stop the server before the leader overwrites it, and copy its data directory
   when:
     <<: &seals
       unseal_keys:
@@ -76,6 +77,7 @@ consul:
   id_file: the file node-id in its data_dir
   restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
   non_voter_setting: read_replica from its configuration
+  save_data: run consul snapshot save -stale with an old management token
 
 nomad:
   command: nomad agent
@@ -94,6 +96,7 @@ nomad:
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
   restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
   non_voter_setting: non_voting_server from its configuration
+  save_data: run nomad operator snapshot save -stale with an old management token
 
 rqlite:
   command: rqlited

@@ -19,6 +19,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.json import Decoder
 
+from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
@@ -49,9 +50,8 @@ PRAGMA user_version = {SCHEMA_VERSION};
 COMMIT;
 """
 
-_WRITES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
-_ROSTER: Final = "CREATE TABLE IF NOT EXISTS roster (value TEXT NOT NULL)"
-"""The statements that create the tables of the write periods and of the expected voters (roster).
+_VALUES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
+"""The statement that creates the tables of the write periods, the expected voters (roster) and the history.
 
 A stored database of schema version 2 can lack these tables.
 """
@@ -83,6 +83,7 @@ _OVERRIDE: Final = Decoder(Override)
 _ENTRY: Final = Decoder(Entry)
 _PERIOD: Final = Decoder(WritePeriod)
 _SEATS: Final = Decoder(StoredRoster)
+_HISTORY: Final = Decoder(StoredHistory)
 
 
 class Stored(Struct, frozen=True):
@@ -98,6 +99,7 @@ class Stored(Struct, frozen=True):
     writes: tuple[WritePeriod, ...] = ()
     measured_writes: tuple[WritePeriod, ...] = ()
     roster: StoredRoster | None = None
+    history: StoredHistory | None = None
 
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
@@ -136,6 +138,7 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         for table in ("writes", "measured_writes")
     )
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
+    histories, bad_histories = _values(connection, _HISTORY, "history") if "history" in tables else ([], 0)
     valid = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
         memory=Memory(node, tuple(members)) if members else None,
@@ -145,8 +148,9 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         writes=tuple(writes),
         measured_writes=tuple(measured),
         roster=next((each for each in rosters if _is_current(each, members)), None),
+        history=next(iter(histories), None),
     )
-    bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters
+    bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters + bad_histories
     return stored, bad + len(overrides) - len(valid)
 
 
@@ -169,12 +173,11 @@ def events(path: Path, after: int, before: int, limit: int, peer: str | None) ->
         return _values(connection, _ENTRY, wanted, after, before, peer, limit)[0][::-1]
 
 
-def _replace_periods(connection: sqlite3.Connection, table: str, periods: Sequence[WritePeriod]) -> None:
-    if periods:
-        connection.execute(_WRITES.format(table))
-        connection.execute(f"DELETE FROM {table}")  # noqa: S608  # nosec B608 - the table is a constant
-        rows = [(_json(period),) for period in periods]
-        connection.executemany(f"INSERT INTO {table} VALUES (?)", rows)  # noqa: S608  # nosec B608
+def _replace(connection: sqlite3.Connection, table: str, values: Sequence[Struct]) -> None:
+    connection.execute(_VALUES.format(table))
+    connection.execute(f"DELETE FROM {table}")  # noqa: S608  # nosec B608 - the table is a constant
+    rows = [(_json(value),) for value in values]
+    connection.executemany(f"INSERT INTO {table} VALUES (?)", rows)  # noqa: S608  # nosec B608
 
 
 def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf) -> int:
@@ -200,12 +203,12 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
             "INSERT INTO overrides VALUES (?, ?, ?, ?)",
             [(each.peer, each.state, each.expires_at, _json(each)) for each in stored.overrides],
         )
-        _replace_periods(connection, "writes", stored.writes)
-        _replace_periods(connection, "measured_writes", stored.measured_writes)
-        connection.execute(_ROSTER)
-        connection.execute("DELETE FROM roster")
-        if stored.roster is not None:
-            connection.execute("INSERT INTO roster VALUES (?)", (_json(stored.roster),))
+        for table, periods in (("writes", stored.writes), ("measured_writes", stored.measured_writes)):
+            if periods:
+                _replace(connection, table, periods)
+        _replace(connection, "roster", [stored.roster] if stored.roster else [])
+        if stored.history is not None:
+            _replace(connection, "history", [stored.history])
         if not stored.events:
             return 0
         connection.executemany(

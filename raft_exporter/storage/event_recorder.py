@@ -6,6 +6,7 @@ import logging
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final
 
+from raft_exporter.cluster.evidence import Acceptance
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.member import Member, Transition
 from raft_exporter.cluster.override import Override
@@ -114,6 +115,12 @@ class EventRecorder:
         distinct_name = _unless_id(name, override.peer)
         self._record([self._entry(kind, peer=override.peer, name=distinct_name, override=override)])
 
+    def record_acceptance(self, acceptance: Acceptance) -> None:
+        """Record that a person has accepted or announced a loss of data."""
+        what = "announced a loss of data" if acceptance.announces else "accepted the loss of data"
+        summary = ": ".join(filter(None, (f"{acceptance.author or 'an operator'} {what}", acceptance.reason)))
+        self._record([self._entry(EntryKind.OVERRIDE_SET, summary=summary)])
+
     def _of(self, transition: Transition, now: float) -> Entry:
         before, after, evidence = transition.before, transition.after, transition.evidence
         name = _unless_id(transition.name, transition.peer)
@@ -171,6 +178,8 @@ class EventRecorder:
 def _message(entry: Entry) -> str:
     if entry.leads:
         return "new leader"
+    if entry.kind is EntryKind.OVERRIDE_SET and entry.summary:
+        return "loss of data accepted"
     if entry.address:
         return "member has a new address"
     return "member is sealed" if entry.sealed else _MESSAGES[entry.kind]

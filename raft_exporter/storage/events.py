@@ -36,6 +36,7 @@ class EntryKind(StrEnum):
     CHECK_CLEARED = "check_cleared"
     """A health check is no longer active."""
     OVERRIDE_SET = "override_set"
+    """An override was set. Or a person has accepted a loss of data: the event then has only a ``summary``."""
     OVERRIDE_CLEARED = "override_cleared"
     OVERRIDE_EXPIRED = "override_expired"
 

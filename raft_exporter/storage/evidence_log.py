@@ -17,7 +17,7 @@ from typing import IO, Annotated, Final, TypeAlias
 import msgspec
 from msgspec import Meta, Struct
 
-from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server
+from raft_exporter.cluster.evidence import ClusterIdentity, Evidence, NodeIdentity, Server
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Policy
@@ -155,8 +155,9 @@ class EvidenceLog:
         self._segment.add(Restored(at, memory, age))
 
     def add_evidence(self, evidence: Evidence, at: float) -> None:
-        """Record a piece of evidence."""
-        self._segment.add(Took(at, evidence))
+        """Record a piece of evidence, except the identity of the data, on which no member's state depends."""
+        if not isinstance(evidence, ClusterIdentity):
+            self._segment.add(Took(at, evidence))
 
     def add_detection(self, at: float) -> None:
         """Record that the states of all members were detected."""

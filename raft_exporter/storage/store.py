@@ -101,6 +101,10 @@ class Store:
         self._events = [*self._events, *events][-MAX_EVENTS:]
         self._changed.set()
 
+    def save_soon(self) -> None:
+        """Write everything soon, although no event has occurred."""
+        self._changed.set()
+
     async def save(self, patience: float = _TIMEOUT) -> bool:
         """Write everything now. Return whether it was on the disk within ``patience`` seconds."""
         if not self._open:

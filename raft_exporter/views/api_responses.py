@@ -134,6 +134,23 @@ class OverrideSet(Struct, frozen=True, omit_defaults=True):
     """Why the database can't be written. Empty if the override is stored, or if there is no database."""
 
 
+class AcceptanceState(Struct, frozen=True):
+    """The names of the members whose sidecars do not report the last acceptance of a loss of data."""
+
+    lacking: tuple[str, ...]
+
+
+class LossAccepted(Struct, frozen=True):
+    """The response after a loss of data was accepted or announced."""
+
+    until: float | None
+    """The Unix time until which a loss is announced. Null without an announcement."""
+    lacking: tuple[str, ...]
+    """The names of the other members whose sidecars do not report the acceptance yet."""
+    stored: bool
+    store_error: str = ""
+
+
 class OverrideCleared(Struct, frozen=True, omit_defaults=True):
     """The response after the override of the member ``peer`` was cleared.
 

@@ -7,6 +7,7 @@ from typing import Final
 
 from msgspec import Struct
 
+from raft_exporter.health.checks import ending_word
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.folds import RELATED
@@ -67,7 +68,7 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
         yield ProblemText("confirming", _text(check, times), parts=_parts(check, health))
     for check in health.ending:
         times = f"its alert ends in {duration(check.ends_in_seconds)}"
-        yield ProblemText("solved", f"{check.summary} ({check.check}, {times})")
+        yield ProblemText(ending_word(check.check), f"{check.summary} ({check.check}, {times})")
     if health.unknown and not (health.unknown_check or health.suspected):
         yield ProblemText("unknown", health.unknown)
 

@@ -81,7 +81,7 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
             if peer != leader:
                 yield event.at, event.text
             leader = peer
-        elif event.override or event.address:
+        elif event.override or event.address or event.kind is EntryKind.OVERRIDE_SET:
             yield event.at, event.text
         elif event.kind is EntryKind.REJOINED:
             yield event.at, f"{listed([*moment.reported])} reaches a majority of the voters again"

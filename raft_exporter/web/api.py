@@ -7,29 +7,34 @@ import re
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
-from typing import Annotated, Final
+from typing import Annotated, Final, TypeVar
 
 import msgspec
 from aiohttp import web
 from msgspec import Meta, Struct
 
+from raft_exporter.cluster.history import ANNOUNCED_FOR
 from raft_exporter.cluster.override import DEFAULT_SECONDS, FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.config import Config
 from raft_exporter.health.advice.restart import RestartAdvice
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 from raft_exporter.storage import database
+from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.events import Entry, EventLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
+    AcceptanceState,
     ActiveOverride,
     ActiveOverrides,
     Checkup,
     Events,
+    LossAccepted,
     OverrideCleared,
     OverrideSet,
     Uptime,
@@ -59,6 +64,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     ready: Callable[[], bool]
     events: EventLog
     overrides: OverrideService
+    acceptances: AcceptanceService
     save: Callable[[], Awaitable[bool]]
     report: Callable[[], Awaitable[bytes | None]]
     evidence: Callable[[], bytes]
@@ -99,6 +105,17 @@ class WantedOverride(Struct, forbid_unknown_fields=True):
     until_online: bool = False
 
 
+class WantedAcceptance(Struct, forbid_unknown_fields=True):
+    """The body of a request that accepts the open loss of data, or announces one."""
+
+    author: str
+    reason: str = ""
+    announce: bool = False
+
+
+_Body = TypeVar("_Body", WantedOverride, WantedAcceptance)
+
+
 class Handlers:
     """The request handlers. ``access`` authorizes changes."""
 
@@ -131,6 +148,8 @@ class Handlers:
             web.get("/api/v1/overrides", self._overrides),
             web.put("/api/v1/overrides/{peer:[^/]+}", self._set_override),
             web.delete("/api/v1/overrides/{peer:[^/]+}", self._clear_override),
+            web.get("/api/v1/accept-loss", self._acceptance),
+            web.post("/api/v1/accept-loss", self._accept_loss),
         ]
 
     async def _healthy(self, _: web.Request) -> web.Response:
@@ -265,6 +284,23 @@ class Handlers:
             raise web.HTTPNotFound(reason=self._no_override(peer))
         return _json(OverrideCleared(peer, *await self._save()))
 
+    async def _acceptance(self, _: web.Request) -> web.Response:
+        return _json(AcceptanceState(tuple(self._parts.acceptances.lacking())))
+
+    async def _accept_loss(self, request: web.Request) -> web.Response:
+        self._access.check_change(request)
+        wanted = await _body(request, WantedAcceptance, "author, reason and announce")
+        author, reason = _text("author", wanted.author), wanted.reason and _text("reason", wanted.reason)
+        if not wanted.announce and all(
+            each.check != DATA_LOST.name for each in self._parts.view().health.checks
+        ):
+            raise web.HTTPConflict(
+                reason="this sidecar knows of no loss; before planned work, announce it (--announce)"
+            )
+        self._parts.acceptances.accept(author, reason, announces=wanted.announce)
+        until = self._parts.wall() + ANNOUNCED_FOR if wanted.announce else None
+        return _json(LossAccepted(until, tuple(self._parts.acceptances.lacking()), *await self._save()))
+
     def _no_override(self, peer: str) -> str:
         holders = {mute.node for mute in self._parts.mutes() if mute.peer == peer}
         if not holders:
@@ -276,7 +312,7 @@ class Handlers:
         )
 
     async def _save(self) -> tuple[bool, str]:
-        """Write the overrides to the database. Return whether that succeeded, and an error text if it failed.
+        """Write a change to the database. Return whether that succeeded, and an error text if it failed.
 
         If no database is configured, the result is False with an empty text.
         """
@@ -344,7 +380,8 @@ def _number(request: web.Request, name: str, default: int, least: int, most: int
     return int(text)
 
 
-async def _wanted(request: web.Request) -> WantedOverride:
+async def _body(request: web.Request, kind: type[_Body], keys: str) -> _Body:
+    """Return the JSON body of a request. ``keys`` lists its keys, for an error message."""
     if request.content_type != "application/json":
         raise web.HTTPUnsupportedMediaType(reason="expected the content type application/json")
     try:
@@ -355,11 +392,13 @@ async def _wanted(request: web.Request) -> WantedOverride:
     except TimeoutError as error:
         raise web.HTTPRequestTimeout(reason=f"expected the body within {_BODY_SECONDS:g} s") from error
     try:
-        wanted = msgspec.json.decode(body, type=WantedOverride)
+        return msgspec.json.decode(body, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise web.HTTPBadRequest(
-            reason=f"expected an object with state, reason, author and for_seconds: {one_line(str(error))}"
-        ) from error
+        raise web.HTTPBadRequest(reason=f"expected an object with {keys}: {one_line(str(error))}") from error
+
+
+async def _wanted(request: web.Request) -> WantedOverride:
+    wanted = await _body(request, WantedOverride, "state, reason, author and for_seconds")
     if wanted.state not in FORCED:
         raise web.HTTPBadRequest(
             reason=f"state: expected one of {', '.join(FORCED)}, got {shown(wanted.state)}"

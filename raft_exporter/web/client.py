@@ -27,10 +27,12 @@ from raft_exporter.runtime.errors import ClientError, UnknownMemberError, system
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views.api_responses import (
+    AcceptanceState,
     ActiveOverrides,
     Checkup,
     Events,
     Fault,
+    LossAccepted,
     OverrideCleared,
     OverrideSet,
     Uptime,
@@ -80,6 +82,8 @@ _OVERRIDES: Final = Decoder(ActiveOverrides)
 _SET: Final = Decoder(OverrideSet)
 _FAULT: Final = Decoder(Fault)
 _TARGETS: Final = Decoder(list[TargetGroup])
+_ACCEPTED: Final = Decoder(LossAccepted)
+_ACCEPTANCE: Final = Decoder(AcceptanceState)
 _CLEARED: Final = Decoder(OverrideCleared)
 
 
@@ -257,6 +261,15 @@ class SidecarClient:
         """Clear the override of a member."""
         query = {"author": author, "reason": reason}
         return self._request("DELETE", f"overrides/{quote(peer, safe='')}", _CLEARED, query=query)
+
+    def accept_loss(self, author: str, reason: str, *, announce: bool) -> LossAccepted:
+        """Accept the open loss of data, or announce one."""
+        body = {"author": author, "reason": reason, "announce": announce}
+        return self._request("POST", "accept-loss", _ACCEPTED, body=body)
+
+    def acceptance(self) -> AcceptanceState:
+        """Return which other sidecars lack the last acceptance of a loss."""
+        return self._request("GET", "accept-loss", _ACCEPTANCE)
 
     def _request(
         self,

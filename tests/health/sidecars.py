@@ -103,6 +103,7 @@ class Sidecars:
         if store:
             new.table.restore(old.table.remember(old.now), self.now - old.now, self.now)
             new.table.overrides = old.table.overrides
+            new.table.history.restore(old.table.history.remember(old.now, old.now), self.now, self.now)
         self.stories[node] = new
         self.stopped.discard(node)
         return self
@@ -171,9 +172,9 @@ class Sidecars:
         if node in self.dead or self.status[node] is None:
             yield StatusLost()
         elif node == self.leader:
-            yield status(Role.LEADER, node, None, **log)
+            yield replace(status(Role.LEADER, node, None), **log)
         elif self._follows(node):
-            yield status(leader=self.leader, contact=self.heartbeat_age, **log)
+            yield replace(status(leader=self.leader, contact=self.heartbeat_age), **log)
         elif node not in self.frozen:
             yield status(Role.CANDIDATE, "", None, **log)
         for peer in self.stories:

@@ -27,6 +27,7 @@ from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.report import encode
+from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.overrides import OverrideService
@@ -178,6 +179,9 @@ class FakeSidecar:
         self.overrides = OverrideService(
             self._state, EventRecorder(EventLog(1), wall, lambda _: None), wall, wall
         )
+        self.acceptances = AcceptanceService(
+            self._state, EventRecorder(self.event_log, wall, lambda _: None), wall, lambda: 0.0
+        )
 
     def app(self, access: Access | None = None, **changed) -> web.Application:
         """Return the application. ``changed`` replaces some of its parts."""
@@ -187,6 +191,7 @@ class FakeSidecar:
             ready=lambda: True,
             events=self.event_log,
             overrides=self.overrides,
+            acceptances=self.acceptances,
             save=AsyncMock(side_effect=lambda: self.stored),
             report=ReportBatches(lambda: self.report and encode(self.report), lambda: 0.0).next,
             evidence=self.evidence,

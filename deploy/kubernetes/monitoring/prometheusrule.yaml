@@ -250,8 +250,8 @@ spec:
         unless on (cluster, namespace) sum by (cluster, namespace, job) (raft_cluster_share) > 1.01
         # The shares are complete a minute after the first scrape.
         and on (cluster, namespace) raft_cluster_leader_term offset 1m
-        # Above 0: the sidecars have found the cause, and raise RaftTwoClusters.
-        unless on (cluster, namespace) raft_cluster_alert{raft_check="two_clusters"} > 0
+        # Above 0: the sidecars have found the cause, and raise RaftTwoClusters or RaftDataLost.
+        unless on (cluster, namespace) raft_cluster_alert{raft_check=~"two_clusters|data_lost"} > 0
         or
         (
           # Several servers are each alone in a cluster. Above 1: it should have more voters. This has no `term`.
@@ -356,6 +356,41 @@ spec:
   - name: raft.pager
     interval: 5s
     rules:
+    - alert: RaftDataLost
+      expr: |
+        topk by (cluster, namespace) (1,
+          max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
+            last_over_time(raft_cluster_alert{raft_check="data_lost"}[210s]) >= 2
+          )
+        )
+        # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
+        or on (cluster, namespace) group by (cluster, namespace) (
+          ALERTS{alertname="RaftDataLost", alertstate="firing"}
+          and on (cluster, namespace) raft:cluster_unseen
+          unless on (cluster, namespace) (
+            (raft_cluster_alert{raft_check="data_lost"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            # After a restart of Prometheus, old samples linger.
+            unless on (cluster, namespace, job, instance) raft:sidecar_unseen
+          )
+        )
+      labels:
+        severity: critical
+        check: data_lost
+        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
+        raft_title: ''
+        raft_text: ''
+        raft_step: ''
+        raft_more: ''
+        raft_resolution: ''
+        raft_url: ''
+      annotations:
+        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Committed writes are missing.`}}'
+        description: '{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}'
+        resolution: '{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}'
+        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdatalost{{end}}'
+        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftQuorumLost
       expr: |
         topk by (cluster, namespace, raft_worsened) (1,
@@ -743,7 +778,7 @@ spec:
               (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((raft_cluster_alert{raft_check="quorum_lost"} > 1 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
+            unless on (cluster, namespace) ((raft_cluster_alert{raft_check="quorum_lost"} > 1 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1690,7 +1725,7 @@ spec:
               (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1821,7 +1856,7 @@ spec:
             # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
             unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.

@@ -28,6 +28,7 @@ from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL
 from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.inputs.templates import IF_SAFE, TemplateContext, for_system
 from raft_exporter.health.pipeline import HealthChecks
@@ -135,13 +136,21 @@ class _Restart(RestartQuestion):
     def _reasons(self) -> Iterator[str]:
         """Yield the reasons against the restart.
 
-        1. A server that is starting may not restart. Any other node that the cluster has removed may.
+        1. No server may restart after a loss of data, nor one that is starting. Any other node
+           that the cluster has removed may.
         2. If the sidecar can't judge the restart, the result has only that reason.
         3. Another member may have to restart first.
         4. A server that runs must be able to come back.
         5. The restart must not interrupt the transfer of a snapshot.
         6. The cluster must be able to do without the member, if it is a voter that may be in use.
         """
+        if loss := next((each for each in self.verdict.problems if each.check is DATA_LOST), None):
+            worded = self.worded(loss)
+            yield f"{worded.summary} {worded.step}"
+            return
+        if self.state.history.loss:
+            yield "Committed writes may be missing. Ask again in a few seconds."
+            return
         if self.state.is_starting(self.peer, self.now):
             yield for_system(f"{self.state.name_of(self.peer)} {_STARTING}", self.health.sidecar.instance)
             return

@@ -25,14 +25,14 @@ from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_o
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.connections import BLOCKED
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
-from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED
+from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED, TEST_ALERT
 from raft_exporter.health.checks.quorum import (
     QUORUM_AT_RISK,
     QUORUM_LOST,
     STILL_COMMITS,
-    TWO_CLUSTERS,
     enough_of,
 )
 from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
@@ -258,15 +258,20 @@ def worded(
 
 
 def _step_about_data(
-    page: Problem, others: Iterable[Problem], about: Callable[[Problem], TemplateContext]
+    problem: Problem, others: Iterable[Problem], about: Callable[[Problem], TemplateContext]
 ) -> str:
-    """Return the first step of ``two_clusters`` for a page about an outage beside it. Otherwise, empty.
+    """Return the first step of a problem about the data, if it replaces that of ``problem``. Else empty.
 
-    The usual advice for an outage, such as a recovery, can destroy the writes of one of the two clusters.
+    The usual advice for an outage, such as a recovery, can destroy the writes of one of two clusters. After a
+    loss, any other advice has to wait until the old data is saved.
     """
-    found = (each for each in others if each.check is TWO_CLUSTERS and each.phase is not Phase.PENDING)
-    split = next(found, None) if page.check.is_about_writes else None
-    return split.check.step_for(split.cause, about(split)) if split else ""
+    for other in others:
+        comes_first = problem.check.is_about_writes or (
+            other.check is DATA_LOST and problem.check is not TEST_ALERT
+        )
+        if other.check.meaning.about_data and other.phase is not Phase.PENDING and comes_first:
+            return other.specific_step or other.check.step_for(other.cause, about(other))
+    return ""
 
 
 def _unless_refuted(problem: Problem, state: ClusterState, writes: Writes) -> Problem:

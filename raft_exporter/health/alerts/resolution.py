@@ -18,6 +18,7 @@ from raft_exporter.health.alerts.series import AlertSeries
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.checks import causes, past_summary
 from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -34,6 +35,10 @@ ALL_WELL: Final = "All voters work."
 The example template for Slack is green only if the text has this sentence.
 """
 TEST_ENDED: Final = "The test alert has ended."
+_DATA_IS_BACK: Final = (
+    "The leader has this cluster's data again. Any writes after a restored snapshot are still lost."
+)
+_STILL_LOST: Final = "The missing writes are still lost, unless you have restored them."
 _UNSURE: Final = {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED, WriteEffect.FORWARDED_MAY_FAIL}
 """The effects with which a page states no outage."""
 _UNNOTICED: Final = 5.0
@@ -60,6 +65,8 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
     ``alerted_at`` is when the problem's notification began.
     """
     check = problem.check
+    if check is DATA_LOST:
+        return _DATA_IS_BACK if inputs.state.history.has_returned else _STILL_LOST
     # While writes are not known to work, only an alert about writes gets a text. The text of any other alert
     # would read like good news in the middle of an outage.
     if not verdict.writes.work:

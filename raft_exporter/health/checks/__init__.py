@@ -10,6 +10,7 @@ from typing import Final
 
 from raft_exporter.health.checks import (
     certificates,
+    data_lost,
     leader,
     members,
     node,
@@ -20,6 +21,7 @@ from raft_exporter.health.checks import (
 from raft_exporter.health.checks.check import Key
 
 CHECKS: Final = (
+    data_lost.DATA_LOST,
     quorum.QUORUM_LOST,
     quorum.TWO_CLUSTERS,
     leader.NO_LEADER,
@@ -74,6 +76,11 @@ _POSITIONS: Final = {check.name: position for position, check in enumerate(CHECK
 def importance(key: Key) -> tuple[int, str]:
     """Return the sort key of a problem. The problems of the most important check come first."""
     return _POSITIONS[key[0]], key[1]
+
+
+def ending_word(check: str) -> str:
+    """Return the word for the end of a problem. The end of ``data_lost`` does not bring the data back."""
+    return "ended" if check == data_lost.DATA_LOST.name else "solved"
 
 
 def past_summary(check: str, name: str) -> str:

@@ -356,6 +356,12 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     """
     doubts_writes: bool = False
     """Whether the problem says that no sidecar can tell whether writes work."""
+    about_data: bool = False
+    """Whether the problem says that data is lost or diverges.
+
+    A sidecar runs such a check even if it can't judge the cluster. The usual advice for an outage could
+    destroy data, so a page about one gets the first step of this problem.
+    """
     about_voters: bool = False
     """Whether this is a check of the whole cluster whose findings name the missing voters."""
     is_stall: bool = False

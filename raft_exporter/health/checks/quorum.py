@@ -294,6 +294,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     subject=Subject.MEMBER,
     causes=(_BOOTSTRAPPED, _RECOVERED),
     detection=CheckDetection(one_sidecar=True, warm_up=20.0),
+    meaning=CheckMeaning(about_data=True),
     delivery=CheckDelivery(omits_writes_sentence=True, is_shared=True),
 )
 DEPARTED: Final = Cause(

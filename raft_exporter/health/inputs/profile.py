@@ -74,6 +74,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to recover from a lost quorum if the system reads no ``peers_file``."""
     restore: str = "Set up a new cluster with empty data directories, and restore your latest backup into it."
     """How to get the data back if no member has it."""
+    save_data: str = "copy the data directory"
+    """How to save the old data after a loss. It completes the sentence "On each such server, ..."."""
     id_file: str = ""
     """The file in which a server stores its id.
 

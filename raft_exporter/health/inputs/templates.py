@@ -29,7 +29,7 @@ _ANY_SERVER: Final = Server("ID", "")
 _MOST_OTHERS: Final = 2
 """The most voters that ``{others}`` names. With more, it says "any other voter"."""
 _COMMAND: Final = re.compile(
-    r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan|setup(?= --replace))"
+    r"raft-exporter (doctor|health|status|safe-to-restart|recovery-plan|accept-loss|setup(?= --replace))"
 )
 
 

@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterable, Sequence
 from enum import Enum, auto
 from typing import Final, NamedTuple
 
-from raft_exporter.health.checks.check import Key
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Key, Severity
 
 
 class _Reach(Enum):
@@ -106,11 +107,19 @@ _TABLE: Final = (
     _Row("disk_full", _Reach.SAME_MEMBER, ("peer_offline", "peer_flapping", *_BEHIND)),
 )
 
-_ROWS: Final = {(row.cause, check): row for row in _TABLE for check in row.explains}
-CAUSES: Final = frozenset(cause for cause, _ in _ROWS)
-"""The names of the checks whose problem can explain another one."""
-CONSEQUENCES: Final = frozenset(check for _, check in _ROWS)
-"""The names of the checks whose problem another one can explain."""
+CAUSES: Final = frozenset(row.cause for row in _TABLE)
+"""The names of the checks whose problem can explain another one, until the cluster is repaired."""
+CONSEQUENCES: Final = frozenset(check for row in _TABLE for check in row.explains)
+"""The names of the checks whose problem one of ``CAUSES`` can explain."""
+
+_TICKETS: Final = (
+    each.name for each in CHECKS if each.severity is Severity.WARNING and each.name != "test_alert"
+)
+_AFTER_LOSS: Final = _Row(
+    "data_lost", _Reach.CLUSTER, ("quorum_at_risk", "writes_unknown", *_TICKETS), are_parts=True
+)
+"""A foreign leader causes all kinds of problems, and their advice can destroy the old data."""
+_ROWS: Final = {(row.cause, check): row for row in (*_TABLE, _AFTER_LOSS) for check in row.explains}
 
 
 def explains(cause: Key, problem: Key) -> bool:

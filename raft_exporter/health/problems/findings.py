@@ -16,10 +16,11 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.checks import BY_NAME, CHECKS, importance
 from raft_exporter.health.checks.check import CheckInput, Finding, Key, Subject
 from raft_exporter.health.checks.connections import CANT_CONNECT
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.failed_links import FailedLinks
 from raft_exporter.health.checks.large_packets import LostPackets, lost_packets
 from raft_exporter.health.checks.members import PEER_UNREACHABLE
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, TWO_CLUSTERS
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.problems.cant_tell import CantTell
 from raft_exporter.health.problems.cause_debounce import CauseDebounce
@@ -110,7 +111,7 @@ class Findings:
         """Yield the findings of all checks. An exception in one check is recorded, and the others still run.
 
         If the node is isolated, removed, in another cluster or not initialized, the sidecar can't judge the
-        cluster. It then runs only the checks of its own node, and ``two_clusters``.
+        cluster. It then runs only the checks of its own node, and those about the data.
         """
         judges_cluster = inputs.state.speaks_for_cluster and not inputs.is_never_initialized
         ticket = self.firing.get((PEER_UNREACHABLE.name, inputs.state.node.id or ""))
@@ -122,7 +123,7 @@ class Findings:
         self.relayed.update(links)
         for check in CHECKS:
             is_about_node = check.subject is Subject.NODE
-            if judges_cluster or is_about_node or check is TWO_CLUSTERS:
+            if judges_cluster or is_about_node or check.meaning.about_data:
                 try:
                     for finding in links.explained(check, [*check.condition(inputs)]):
                         peer = (inputs.state.node.id or "") if is_about_node else finding.peer
@@ -199,7 +200,7 @@ class Findings:
                 if finding.raise_after is None
                 else finding.raise_after
             )
-            may_fire = true_at == inputs.now and (self.has_started or check is WRITES_UNKNOWN)
+            may_fire = true_at == inputs.now and (self.has_started or check in {WRITES_UNKNOWN, DATA_LOST})
             lasted = inputs.now - since
             # A problem that already fires keeps firing. A new problem fires only if its condition is true
             # right now, and has lasted for ``wait`` plus the finding's ``extra_wait``.

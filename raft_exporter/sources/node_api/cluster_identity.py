@@ -10,16 +10,13 @@ import asyncio
 from collections.abc import Callable, Iterable
 from typing import Final
 
-from raft_exporter.cluster.evidence import ClusterIdentity
+from raft_exporter.cluster.evidence import MAX_ID, MAX_IDENTITY_IDS, ClusterIdentity
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
 from raft_exporter.sources.node_api.adapter import Adapter, Leadership
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.throttle import PATIENCE, PATIENT
-
-MAX_IDS: Final = 64
-MAX_ID_LENGTH: Final = 256
 
 _SHORT_PAUSE: Final = 2.0
 """The fewest seconds between two requests."""
@@ -117,5 +114,5 @@ def _bounded(ids: Iterable[str]) -> tuple[str, ...]:
 
     No system tells which ids are the newest. With the lowest, two readings of one cluster still overlap.
     """
-    valid = {each for each in ids if 0 < len(each) <= MAX_ID_LENGTH and each.isascii() and each.isprintable()}
-    return tuple(sorted(valid)[:MAX_IDS])
+    valid = {each for each in ids if 0 < len(each) <= MAX_ID and each.isascii() and each.isprintable()}
+    return tuple(sorted(valid)[:MAX_IDENTITY_IDS])

@@ -20,7 +20,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import cache
 from types import UnionType
-from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
+from typing import TYPE_CHECKING, Annotated, Any, Final, TypeVar, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta, Struct
@@ -31,6 +31,7 @@ from raft_exporter.cluster.evidence import (
     MAX_ENTRIES,
     MAX_ID,
     MAX_VOTERS,
+    Acceptance,
     Address,
     Age,
     Assessment,
@@ -42,6 +43,7 @@ from raft_exporter.cluster.evidence import (
     Report,
     ReportedAbsence,
     ReportedGap,
+    ReportedHistory,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
@@ -67,6 +69,8 @@ MAX_BODY: Final = 1024 * 1024
 """The maximum size of a report in bytes."""
 _MAX_AHEAD: Final = 86400.0
 """The largest accepted clock difference, in seconds. An override set further in the future is invalid."""
+
+_Signed = TypeVar("_Signed", ReportedOverride, Acceptance)
 
 
 class _Version(Struct):
@@ -163,6 +167,8 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
     ReportedGap: ("_Gap", {"peer": "id", **_in_seconds("age")}),
     WriteProbeState: ("_WriteProbe", _in_seconds("lasted", "worked", "took", "late")),
     StepTimes: ("_StepTimes", _in_seconds("store", "append", "to_leader")),
+    Acceptance: ("_Acceptance", _in_seconds("age")),
+    ReportedHistory: ("_History", {}),
     Assessment: (
         "_Assessment",
         {
@@ -427,16 +433,20 @@ def _decode_assessment(received: _Assessment | None) -> Assessment | None:
     assessment = msgspec.convert(received, Assessment, from_attributes=True)
     rows = (*assessment.voters, *assessment.signs, *assessment.cant_tell_members, *assessment.unverified)
     _check_ids(*{peer for row in (*rows, *assessment.told) for peer in _ids_in(row)})
+    history = assessment.history
+    acceptance = history.acceptance if history else None
     return replace(
         assessment,
         abstains=tuple(sorted(set(assessment.abstains) - set(assessment.cant_tell))),
         covering=(),
         departed=(),
-        overrides=tuple(
-            replace(override, author=_text_or_empty(override.author), reason=_text_or_empty(override.reason))
-            for override in assessment.overrides
-        ),
+        overrides=tuple(map(_with_valid_texts, assessment.overrides)),
+        history=history and replace(history, acceptance=acceptance and _with_valid_texts(acceptance)),
     )
+
+
+def _with_valid_texts(signed: _Signed) -> _Signed:
+    return replace(signed, author=_text_or_empty(signed.author), reason=_text_or_empty(signed.reason))
 
 
 def _text_or_empty(text: str) -> str:

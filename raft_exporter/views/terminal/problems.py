@@ -23,6 +23,7 @@ _STYLES: Final = {
     "confirming": "yellow",
     "unknown": "yellow",
     "solved": "green",
+    "ended": "yellow",
     MUTED: "dim",
     SUSPECTED: "bold red",
     MEASURED: "bold red",

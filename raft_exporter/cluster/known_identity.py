@@ -1,0 +1,53 @@
+"""The identity of the cluster's data, and whether the leader still serves that data.
+
+``history.py`` draws the conclusions. ``identity.py`` is different: it finds which node is at an address.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from raft_exporter.cluster.evidence import MAX_IDENTITY_IDS, ClusterIdentity
+from raft_exporter.cluster.states import NEVER
+
+
+def is_same(one: Sequence[str], other: Sequence[str]) -> bool:
+    """Return whether two identities are of the same cluster: they have an id in common."""
+    return not set(one).isdisjoint(other)
+
+
+class KnownIdentity:
+    """Compares the readings of the identity with the known one. Only two readings in a row count."""
+
+    def __init__(self) -> None:
+        self.ids: tuple[str, ...] = ()
+        """The known identity, with its newest ids first. It keeps old ids, because a backup can have them."""
+        self.agreed_at = NEVER
+        """When a leader last served the known identity."""
+        self.served: tuple[str, ...] = ()
+        """The identity of the last two readings in a row that were of the same cluster."""
+        self._latest: tuple[str, ...] = ()
+
+    @property
+    def differs(self) -> bool:
+        """Whether the leader serves the data of another cluster."""
+        return bool(self.served) and not is_same(self.ids, self.served)
+
+    @property
+    def may_differ(self) -> bool:
+        """Whether even one reading suggests that."""
+        return self.differs or bool(self.ids and self._latest and not is_same(self.ids, self._latest))
+
+    def take(self, reading: ClusterIdentity, now: float) -> None:
+        """Add a reading. The first identity that a leader serves becomes the known one."""
+        is_repeated, self._latest = is_same(self._latest, reading.ids), reading.ids
+        if not is_repeated:
+            return
+        self.served = reading.ids
+        if not self.ids or is_same(self.ids, reading.ids):
+            self.ids = tuple(dict.fromkeys((*reading.ids, *self.ids)))[:MAX_IDENTITY_IDS]
+            self.agreed_at = now - reading.age
+
+    def accept(self, now: float) -> None:
+        """Replace the known identity with the one that the leader serves, or will serve next."""
+        self.ids, self.agreed_at = self.served, now

@@ -1,0 +1,41 @@
+"""Takes a person's acceptance of a loss of data, and records an event for each new acceptance."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raft_exporter.cluster.state import ClusterState
+from raft_exporter.storage.event_recorder import EventRecorder
+
+
+class AcceptanceService:
+    """Connects ``state.history`` with the API and the event log. ``now`` returns the observed time."""
+
+    def __init__(
+        self, state: ClusterState, events: EventRecorder, wall: Callable[[], float], now: Callable[[], float]
+    ) -> None:
+        self._state = state
+        self._events = events
+        self._wall = wall
+        self._now = now
+        self._recorded: float | None = None
+        """The ``set_at`` of the last acceptance that has an event."""
+
+    def accept(self, author: str, reason: str, *, announces: bool) -> None:
+        """Accept the open loss, or announce one."""
+        self._state.history.accept(self._wall(), author, reason, self._now(), announces=announces)
+        self.update()
+
+    def lacking(self) -> list[str]:
+        """Return the names of the other members whose sidecars do not report the acceptance."""
+        state = self._state
+        others = [peer for peer, each in state.members.items() if each is not state.own and not each.removed]
+        return sorted(map(state.name_of, state.history.lacking_acceptance(others)))
+
+    def update(self, *, is_restored: bool = False) -> None:
+        """Record an event if the acceptance is new. One that ``is_restored`` already has its event."""
+        acceptance = self._state.history.acceptance
+        if acceptance is not None and acceptance.set_at != self._recorded:
+            self._recorded = acceptance.set_at
+            if not is_restored:
+                self._events.record_acceptance(acceptance)

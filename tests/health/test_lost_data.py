@@ -1,0 +1,337 @@
+"""Committed writes that are lost, from the evidence to the page and its end."""
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cluster.evidence import ClusterIdentity, Role
+from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
+from raft_exporter.config.profiles import profile_of
+from tests.health.sidecars import Sidecars
+
+PAGE = "data_lost", ""
+NODES = "n1", "n2", "n3"
+
+
+class Cluster(Sidecars):
+    """Each node applies its whole log, and reads the identity in ``served`` while it has a leader."""
+
+    def __init__(self, identity="old", size=3):
+        self.served = dict.fromkeys((f"n{number + 1}" for number in range(size)), identity)
+        super().__init__(size, writes=True)
+        self.logs = dict.fromkeys(self.logs, 1000)
+        self.run(2)
+
+    def _observed(self, node):
+        if self.status[node] is not None:
+            self.status[node]["applied_index"] = self.logs[node]
+        yield from super()._observed(node)
+        if self.served[node] and self._follows(node):
+            yield ClusterIdentity(tuple(self.served[node].split()))
+
+    def serve(self, identity):
+        self.served = dict.fromkeys(self.served, identity)
+        return self
+
+    def lose_leader(self):
+        self.leader = ""
+        return self.run(6)
+
+    def elect(self, leader, log=None):
+        self.leader = leader
+        self.logs = dict.fromkeys(self.logs, log or max(self.logs.values()))
+        return self
+
+    def skip(self, seconds):
+        self.now += seconds
+        return self
+
+    def accept(self, node="n2", *, announces=False):
+        self[node].table.history.accept(self.now, "ann", "work", self.now, announces=announces)
+        return self.run(2)
+
+    def page(self, node="n1"):
+        return self[node].health.exported.series.get(PAGE)
+
+    def paging(self):
+        running = self.stories.keys() - self.stopped
+        return {node for node in running if self.page(node) and not self.page(node).has_ended}
+
+    def losses_found(self):
+        began = (problem for events in self.events.values() for raised, _ in events for problem in raised)
+        return sum(problem.key == PAGE for problem in began)
+
+
+def taken_over():
+    return Cluster().serve("foreign").elect("n3").run(4)
+
+
+def recovered(identity="old"):
+    return Cluster(identity).lose_leader().elect("n1", 900).run(6)
+
+
+def test_a_leader_with_another_identity_pages_with_its_name_and_the_rescue():
+    cluster = Cluster().configure(profile=profile_of("consul")).serve("foreign").elect("n3").run(4)
+    assert cluster.paging() == {*NODES}
+    problem = cluster.page().problem
+    assert problem.title == "n3 leads with the data of another cluster. Committed writes are missing."
+    assert problem.step.startswith("Restart no server")
+    assert "such as n1 (10.0.0.1), run consul snapshot save -stale" in problem.step
+    assert cluster.statuses() == {"critical"}
+    assert cluster.released() == set()
+
+
+def test_a_foreign_leader_that_is_no_member_is_named_by_its_address():
+    cluster = Cluster().serve("foreign")
+    cluster.status = {
+        node: {"role": Role.FOLLOWER, "leader_id": "", "leader_address": "10.9.9.9:8300"} for node in NODES
+    }
+    assert cluster.run(4).page().problem.title.startswith("10.9.9.9:8300 leads with")
+
+
+def test_a_server_with_the_new_data_is_not_named_for_the_rescue_but_for_its_volume():
+    problem = taken_over().page("n3").problem
+    assert "such as" not in problem.step
+    assert problem.text == "n3 had other data before. Check that its volume is mounted."
+
+
+def test_a_recovered_server_that_the_old_ones_overwrite_is_named_for_the_rescue():
+    cluster = Cluster().lose_leader().elect("n2", 900)
+    cluster.writes, cluster.logs["n1"] = False, 1003
+    assert "such as n1 (10.0.0.1), copy" in cluster.run(6).page().problem.step
+    assert "such as" not in cluster.page("n3").problem.step
+
+
+def test_the_page_keeps_the_name_of_a_foreign_leader_that_has_stopped():
+    assert taken_over().lose_leader().page().problem.title.startswith("n3 leads with")
+
+
+def test_a_foreign_leader_without_a_name_pages_too():
+    cluster = Cluster().serve("foreign")
+    cluster.status = {node: {"role": Role.FOLLOWER, "leader_id": ""} for node in NODES}
+    assert cluster.run(4).page().problem.title == "The leader has the data of another cluster."
+
+
+def test_one_reading_of_another_identity_proves_nothing():
+    cluster = Cluster().serve("foreign").run(0.5).serve("old").run(20)
+    assert not cluster.losses_found()
+
+
+def test_one_reading_of_the_old_identity_ends_nothing():
+    assert taken_over().serve("old").run(0.5).serve("").run(20).paging() == {*NODES}
+
+
+def test_keys_that_rotate_are_the_same_identity_and_so_is_a_backup_with_the_first_key():
+    cluster = Cluster("a")
+    for keys in ("a b", "b", "b c", "c", "a"):
+        cluster.serve(keys).run(3)
+    assert not cluster.losses_found()
+
+
+@pytest.mark.parametrize("identity", ["old", ""])
+def test_a_leader_whose_log_ends_below_the_mark_pages_even_after_its_log_has_grown(identity):
+    cluster = recovered(identity).run(70)
+    assert cluster.logs["n1"] > 1020
+    assert cluster.paging() == {*NODES}
+    assert cluster.page().problem.title == "Committed writes are missing."
+    assert cluster.released() == set()
+
+
+def test_the_survivor_knows_the_mark_from_the_sidecars_of_the_lost_servers():
+    cluster = Cluster()
+    cluster.without_entries = {"n3"}
+    behind = cluster.run(20).logs["n3"]
+    cluster.dead = cluster.stopped = {"n1", "n2"}
+    cluster.lose_leader().elect("n3", behind).without_entries = set()
+    assert cluster.run(8).paging() == {"n3"}
+
+
+def test_the_page_about_a_short_log_ends_after_half_an_hour_and_says_that_the_writes_are_lost():
+    cluster = recovered().skip(SHORT_LOG_PAGE - 20).run(10)
+    assert cluster.paging() == {*NODES}
+    assert not cluster.run(15).paging()
+    assert cluster.page().resolution == "The missing writes are still lost, unless you have restored them."
+    assert cluster.run(70).losses_found() == 3
+
+
+def test_the_page_about_a_foreign_leader_never_ends_by_itself():
+    assert taken_over().skip(10 * SHORT_LOG_PAGE).run(10).paging() == {*NODES}
+
+
+def test_a_restore_of_the_old_data_ends_the_page_although_its_log_is_shorter():
+    cluster = taken_over().lose_leader().serve("rebuilt").elect("n1", 10).run(10)
+    assert cluster.paging() == {*NODES}
+    cluster.serve("old").run(5).lose_leader().elect("n2").run(10)
+    assert not cluster.paging()
+    assert cluster.page().resolution.startswith("The leader has this cluster's data again.")
+
+
+def test_a_retired_host_learns_from_the_others_that_the_old_data_is_back():
+    cluster = taken_over()
+    cluster.dead = {"n3"}
+    assert not cluster.lose_leader().serve("old").elect("n1").run(5).paging()
+
+
+def test_a_short_log_that_turns_out_to_be_of_another_cluster_does_not_end_by_itself():
+    cluster = recovered().serve("foreign").skip(SHORT_LOG_PAGE - 20).run(40)
+    assert cluster.paging() == {*NODES}
+    assert cluster.losses_found() == 3
+
+
+def test_one_server_that_was_initialized_by_mistake_has_lost_nothing():
+    cluster = Cluster()
+    cluster.served["n3"], cluster.without_entries, cluster.logs["n3"] = "own", {"n3"}, 10
+    cluster.status["n3"] = {"role": Role.LEADER, "leader_id": "n3"}
+    assert not cluster.run(30).losses_found()
+
+
+@pytest.mark.parametrize("deaf", [set(), {("n1", "n2"), ("n1", "n3")}])
+def test_a_hung_leader_that_has_been_replaced_has_lost_nothing(deaf):
+    cluster = Cluster("")
+    cluster.without_entries, cluster.status["n1"] = {"n1"}, {"role": Role.LEADER, "leader_id": "n1"}
+    cluster.leader = "n2"
+    cluster.run(10).deaf = deaf
+    assert not cluster.run(30).losses_found()
+
+
+def test_failovers_and_restarts_lose_nothing():
+    cluster = Cluster()
+    for node in (*NODES, *NODES):
+        cluster.lose_leader().restart(node, store=cluster.now < 30).elect(node).run(5)
+    assert not cluster.losses_found()
+
+
+def test_a_log_that_is_kept_only_in_memory_has_no_mark():
+    cluster = Cluster("")
+    cluster.status = {node: {"log_in_memory": True} for node in NODES}
+    cluster.stopped = {*NODES}
+    for node in NODES:
+        cluster.restart(node)
+    assert not cluster.run(5).lose_leader().elect("n1", 5).run(10).losses_found()
+
+
+@pytest.mark.parametrize("identity", ["old", ""])
+def test_the_record_survives_a_restart_of_all_sidecars_and_a_long_time(identity):
+    cluster = Cluster(identity).lose_leader().skip(86_400)
+    for node in NODES:
+        cluster.restart(node, store=True)
+    assert cluster.serve(identity and "new").elect("n1", 10).run(12).paging() == {*NODES}
+
+
+@pytest.mark.parametrize("cause", [taken_over, recovered])
+def test_the_loss_survives_a_restart_of_all_sidecars(cause):
+    cluster = cause().run(120)
+    for node in NODES:
+        cluster.restart(node, store=True)
+    assert cluster.run(1).released() == set()
+    assert cluster.run(8).paging() == {*NODES}
+
+
+def test_a_sidecar_without_a_database_copies_the_record_of_the_others():
+    cluster = taken_over()
+    for node in NODES:
+        cluster.restart(node).run(15)
+    assert all(cluster[node].table.history.loss for node in NODES)
+
+
+@pytest.mark.parametrize(
+    ("identity", "stored"), [("old", StoredHistory(0, ("other",), 50)), ("", StoredHistory(0, (), 99_999))]
+)
+@pytest.mark.parametrize("old_release", [(), ("n2",)])
+def test_a_database_of_another_cluster_or_from_before_a_rotation_is_outvoted(identity, stored, old_release):
+    cluster = Cluster(identity)
+    cluster.rewrite = lambda report: (
+        replace(report, assessment=replace(report.assessment, history=None))
+        if report.reporter in old_release
+        else report
+    )
+    cluster.restart("n3")["n3"].table.history.restore(stored, cluster.now, cluster.now)
+    assert not cluster.run(30).losses_found()
+    assert cluster["n3"].table.history.report(cluster.now).agrees
+
+
+def test_a_sidecar_does_not_give_up_its_record_while_the_one_that_may_confirm_it_is_down():
+    cluster = Cluster().lose_leader()
+    cluster.stopped = {"n2"}
+    cluster.restart("n1", store=True).restart("n3").serve("new").elect("n1", 10)
+    assert cluster.run(12).paging() == {"n1", "n3"}
+
+
+def test_no_restart_is_allowed_while_a_loss_is_being_confirmed():
+    cluster = Cluster().serve("foreign").run(1)
+    assert not cluster.paging()
+    assert cluster.advice("n1", "n2").reasons[0].startswith("Committed writes may be missing.")
+
+
+def test_the_loss_covers_tickets_and_the_risk_and_gives_them_its_first_step():
+    cluster = taken_over().configure(refused_token="The token is rejected.", free_disk=0)
+    cluster.dead = {"n2"}
+    cluster.run(150)
+    assert [*cluster["n1"].health.exported.series] == [PAGE]
+    problems = cluster["n1"].verdict().problems
+    assert {"quorum_at_risk", "token_refused", "disk_full"} <= {each.check.name for each in problems}
+    assert {each.step for each in problems} == {cluster.page().problem.step}
+
+
+def test_the_loss_and_an_outage_do_not_hide_each_other():
+    cluster = taken_over()
+    cluster.dead, cluster.leader = {"n2", "n3"}, ""
+    series = cluster.run(20)["n1"].health.exported.series
+    assert series.keys() == {PAGE, ("quorum_lost", "")}
+    assert series["quorum_lost", ""].problem.step == series[PAGE].problem.step
+
+
+@pytest.mark.parametrize("cause", [taken_over, recovered])
+def test_an_acceptance_at_one_sidecar_ends_the_page_at_all_and_the_next_loss_pages(cause):
+    cluster = cause().accept().run(2)
+    assert not cluster.paging()
+    assert cluster["n2"].table.history.lacking_acceptance(["n1", "n3", "n4"]) == ["n4"]
+    assert cluster.page().resolution.startswith("The missing writes are still lost")
+    assert cluster.run(70).released() == {*NODES}
+    assert cluster.serve("third").run(4).paging() == {*NODES}
+
+
+@pytest.mark.parametrize("away", [60, 2 * ANNOUNCED_FOR])
+@pytest.mark.parametrize("has_seen_loss", [True, False])
+def test_a_sidecar_that_was_down_during_the_acceptance_does_not_page_again(away, has_seen_loss):
+    cluster = Cluster()
+    cluster.stopped = set() if has_seen_loss else {"n3"}
+    cluster.serve("foreign").run(4).stopped = {"n3"}
+    cluster.run(5).accept().skip(away).run(5).restart("n3", store=True)
+    for _ in range(30):
+        assert not cluster.run(0.5).paging()
+
+
+@pytest.mark.parametrize("identity", ["old", ""])
+def test_an_announced_rebuild_and_its_restore_do_not_page_even_if_all_hosts_reboot(identity):
+    cluster = Cluster(identity).accept(announces=True).lose_leader().elect("n2").run(10).lose_leader()
+    for node in NODES:
+        cluster.restart(node, store=True)
+    cluster.serve(identity and "new").elect("n1", 10).run(20).serve(identity).run(20)
+    assert not cluster.losses_found()
+
+
+@pytest.mark.parametrize("has_leader", [True, False])
+def test_an_announced_recovery_does_not_page_but_old_servers_that_overwrite_it_do(has_leader):
+    cluster = Cluster() if has_leader else Cluster().lose_leader()
+    cluster.accept(announces=True).lose_leader().elect("n1", 900).run(100)
+    assert not cluster.losses_found()
+    assert cluster.elect("n2", 1020).run(6).paging() == {*NODES}
+
+
+def test_an_announcement_ends_after_two_hours():
+    cluster = Cluster().accept(announces=True).skip(ANNOUNCED_FOR).run(5)
+    assert cluster.serve("foreign").run(4).paging() == {*NODES}
+
+
+def test_a_foreign_server_does_not_bring_the_announcement_of_its_own_cluster():
+    foreign = Cluster("foreign").accept(announces=True)
+    theirs = foreign["n1"].table.history.report(foreign.now)
+    cluster = Cluster()
+    cluster["n1"].table.history.take_report(theirs, 0.0, cluster.now)
+    assert cluster.serve("foreign").run(4).paging() == {*NODES}
+
+
+def test_a_later_acceptance_wins_even_if_its_clock_is_behind():
+    cluster = Cluster().accept("n1", announces=True)
+    cluster["n2"].table.history.accept(0.0, "bob", "", cluster.now, announces=True)
+    assert {cluster.run(1)[node].table.history.acceptance.author for node in NODES} == {"bob"}
