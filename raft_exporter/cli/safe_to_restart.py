@@ -108,9 +108,7 @@ def _lines(advice: RestartAdvice) -> list[str]:
         return [f"{advice.name} can't be restarted now:", *(f"- {each}" for each in advice.reasons)]
     if advice.urgent:
         return [f"Restart {advice.name} first. {advice.urgent}"]
-    lines = [f"{advice.name} can be restarted now."]
-    if advice.unchecked:
-        lines.append(advice.unchecked)
+    lines = [f"{advice.name} can be restarted now.", *filter(None, (advice.evidence, advice.unchecked))]
     if advice.leader:
         lines.append("It is the leader. Restart it last, because an election interrupts writes.")
     if advice.away_seconds is not None:

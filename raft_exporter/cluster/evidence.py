@@ -190,6 +190,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
       ``commit_index`` sets it.
     - ``late_by``: 0 unless the status comes from answers that missed their poll. It is then the number of
       seconds from the oldest request, which ``age`` counts from, to the newest answer.
+    - ``tests_requests``: the source can show whether the server serves requests that need the leader.
     - ``log_in_memory``: the program does not store its log, so it loses that by design when all nodes stop.
     """
 
@@ -215,6 +216,7 @@ class NodeStatus(Struct, frozen=True, tag=True):
     forwarded_age: float | None = None
     late_by: float = 0.0
     log_in_memory: bool = False
+    tests_requests: bool = False
 
     @property
     def log_index(self) -> int | None:
@@ -703,6 +705,19 @@ class StepTimes(Struct, frozen=True):
     """The mean seconds of a round trip to the leader's sidecar. The server's own load does not affect it."""
 
 
+class ReportedProofs(Struct, frozen=True):
+    """What a sidecar has observed of its own server since that last started. None: it has not happened."""
+
+    sees_entries: bool = False
+    """Whether the sidecar can observe ``entry_age`` at all."""
+    entry_age: Age | None = None
+    """The seconds since the server last stored and applied a new entry."""
+    tests_requests: bool = False
+    """Whether the sidecar can observe ``served_age`` without the write probe."""
+    served_age: Age | None = None
+    """The seconds since the server last served a request that needs the leader."""
+
+
 class Acceptance(Struct, frozen=True):
     """A person has accepted that committed writes are lost, ``age`` seconds ago.
 
@@ -827,6 +842,7 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     forwarded_age: Age | None = None
     """The seconds since a test last showed that the node's requests reach the leader. None without one."""
     history: ReportedHistory | None = None
+    proofs: ReportedProofs | None = None
 
 
 class Report(Struct, frozen=True, tag=True):

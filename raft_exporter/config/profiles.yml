@@ -5,6 +5,7 @@
 # `when` has the words that depend on the kind of seal, or that apply since a version.
 vault: &vault
   command: vault server
+  takes_any_write: true
   container: vault
   has_seal: true
   raft_uses_api_certificate: false
@@ -61,6 +62,7 @@ openbao:
 
 consul:
   command: consul agent
+  takes_any_write: true
   statsd_port: 8127
   container: consul
   remove_peer: run consul operator raft remove-peer -id={id} on another server
@@ -81,6 +83,7 @@ consul:
 
 nomad:
   command: nomad agent
+  takes_any_write: true
   statsd_port: 8128
   remove_peer: run nomad operator raft remove-peer -peer-id={id} on another server
   remove_address: find the id of {one} with nomad operator raft list-peers, and pass it to nomad operator raft remove-peer -peer-id

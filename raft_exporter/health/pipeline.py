@@ -482,6 +482,7 @@ class HealthChecks:
             gaps=self._dropouts.report(now),
             database_size=self._trends.snapshots.database_size,
             forwarded_age=state.node.forwarded_age(now),
+            proofs=self._trends.proofs.report(now),
             history=state.history.report(now),
             expected_voters=state.roster.configured or 0,
             waiting=tuple(

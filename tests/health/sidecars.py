@@ -168,6 +168,7 @@ class Sidecars:
 
     def _observed(self, node):
         log = {"last_log_index": self.logs[node], "commit_index": self.logs[node]}
+        log |= {"applied_index": self.logs[node]} if self.writes else {}
         log |= self.status[node] or {}
         if node in self.dead or self.status[node] is None:
             yield StatusLost()

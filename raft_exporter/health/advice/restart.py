@@ -23,7 +23,8 @@ from raft_exporter.health.advice.restart_proofs import (
     never_sees_leader,
 )
 from raft_exporter.health.advice.restart_question import RestartQuestion, first_with
-from raft_exporter.health.advice.restart_quorum import unchecked_links
+from raft_exporter.health.advice.restart_quorum import counting_voters, needs_write, unchecked_links
+from raft_exporter.health.advice.voter_proofs import VoterProofs
 from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL
@@ -35,6 +36,7 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Absence, Standing
+from raft_exporter.health.write_sentences import joined
 
 _NO_LEADER_SOURCE: Final = "No data source names the leader, so this assumes that writes work."
 _STARTING: Final = (
@@ -76,9 +78,12 @@ class RestartAdvice(Struct, frozen=True):
     unchecked: str = ""
     """What the answer "safe" assumes without proof, such as that the other voters can reach each other.
 
-    It is set only if the sidecars exchange no reports, if the Raft addresses have no ports to probe, or if no
-    data source names the leader.
+    It is set if the program, the settings or the version of a sidecar can't give a proof.
     """
+    evidence: str = ""
+    """What the answer "safe" rests on."""
+    needs_write: bool = False
+    """Whether the cluster is idle, and must first store a write."""
 
 
 def restart_advice(
@@ -108,6 +113,8 @@ class _Restart(RestartQuestion):
             not_reserved=not_reserved,
             address=state.members[peer].server.address,
             unchecked="" if reasons else self._assumptions(),
+            evidence="" if reasons else self._evidence(),
+            needs_write=bool(reasons) and self._needs_proofs() and needs_write(self),
         )
 
     def _urgent(self, first: Problem, *, is_safe: bool) -> str:
@@ -258,7 +265,7 @@ class _Restart(RestartQuestion):
     def _is_unused(self) -> bool:
         """Return whether ``peer`` is proven to be out of action, so its restart can't harm the quorum."""
         voter, vote = self.verdict.voters[self.peer], self.verdict.vote
-        if voter.standing is not Standing.LOST or voter.absence is Absence.RECOVERING:
+        if voter.standing is not Standing.LOST or voter.absence is Absence.RECOVERING or self.only_looks_dead:
             return False
         if vote.is_down(self.peer):
             return True  # the member's own sidecar confirms that it is down
@@ -289,8 +296,25 @@ class _Restart(RestartQuestion):
             return leader != self.peer
         return self.now - state.node.leader_since < state.thresholds.no_leader_after
 
+    def _needs_proofs(self) -> bool:
+        """Return whether ``peer`` is a voter that may be in use, and whose restart is no repair."""
+        return self.state.members[self.peer].is_voter and not self.is_repair
+
+    def _evidence(self) -> str:
+        """Return what a yes rests on."""
+        if not self.state.members[self.peer].is_voter:
+            return f"{self.name} does not vote."
+        if self.is_repair:
+            return f"This is a repair: {self.name} does not work at present."
+        counting = counting_voters(self)
+        return (
+            VoterProofs(self).evidence(counting)
+            or f"The logs of {self.state.names_of(counting)} are up to date."
+        )
+
     def _assumptions(self) -> str:
         """Return what a yes assumes without proof. Empty if it assumes nothing."""
-        needs_leader = self.state.members[self.peer].is_voter and not self.is_repair
-        of_leader = _NO_LEADER_SOURCE if needs_leader and never_sees_leader(self) else ""
-        return " ".join(filter(None, (unchecked_links(self), of_leader)))
+        if not self._needs_proofs():
+            return unchecked_links(self)
+        of_leader = _NO_LEADER_SOURCE if never_sees_leader(self) else ""
+        return joined(unchecked_links(self), of_leader, *VoterProofs(self).assumptions(counting_voters(self)))

@@ -61,6 +61,16 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
             yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
 
 
+def _is_not_removed(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that a voter does not regard itself as removed. It works until it stops, and never returns."""
+    is_marked = (asked.peer, Sign.REMOVED) in asked.health.signs(asked.state, asked.now)
+    if is_marked and asked.state.members[asked.peer].is_voter and not asked.is_repair:
+        yield _about_peer(asked).text(
+            "{member} is marked as removed, and can't return from a restart. Add a new voter first, and then "
+            "{remove_peer}."
+        )
+
+
 def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
     """Prove that the name server works on all hosts. After a restart, each connection needs a lookup.
 
@@ -169,6 +179,7 @@ def _about_peer(asked: RestartQuestion) -> TemplateContext:
 OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (
     _can_unseal,
     _can_come_back,
+    _is_not_removed,
     _can_find_members,
     _may_stop_leading,
 )

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -13,6 +15,8 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
+
+_NO_ANSWER: Final = {Reason.REFUSED, Reason.SILENT_FOR_ALL, Reason.HEARD_BY_OTHERS, Reason.BAD_ANSWER}
 
 
 @dataclass(frozen=True)
@@ -49,7 +53,20 @@ class RestartQuestion:
     def is_repair(self) -> bool:
         """Whether the restart is meant to repair ``peer``: it is lost, or is a leader that blocks writes."""
         voter = self.verdict.voters.get(self.peer)
-        return self.is_first or (voter is not None and voter.standing is Standing.LOST)
+        is_lost = voter is not None and voter.standing is Standing.LOST
+        return self.is_first or (is_lost and not self.only_looks_dead)
+
+    @property
+    def only_looks_dead(self) -> bool:
+        """Whether the others get no answer from ``peer``, but its own sidecar sees it working.
+
+        The server may still help to commit, as behind a firewall that spares the open connections.
+        """
+        vote, member = self.verdict.vote, self.state.members[self.peer]
+        received = vote.fresh.get(self.peer)
+        contact = received.members.get(self.peer) if received else None
+        works = contact is not None and not contact.unanswered and bool(vote.process_runs(self.peer))
+        return works and not vote.is_down(self.peer) and member.detected.reason in _NO_ANSWER
 
     def worded(self, problem: Problem, sidecar: SidecarStatus | None = None) -> Problem:
         """Return a problem with its texts. ``sidecar`` replaces this sidecar's status and wording."""

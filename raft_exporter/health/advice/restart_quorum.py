@@ -1,21 +1,23 @@
 """The proof that the other voters keep the quorum while one voter restarts.
 
-A voter is part of that proof if it counts now, has kept up for a while, has no problem, and accepts new
-connections from the others. ``restart_proofs.py`` has the other proofs.
+A voter is part of that proof if it counts now, has kept up for a while, has no problem, accepts new
+connections from the others, and has the proofs of ``voter_proofs.py``. ``restart_proofs.py`` has the rest.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.advice.restart_question import RestartQuestion
+from raft_exporter.health.advice.voter_proofs import Lack, VoterProofs
+from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.inputs.signs import Failure, signs_of
 from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.dropouts import AFTER_RESTART, probations
+from raft_exporter.health.voters.dropouts import AFTER_RESTART, has_dropped_out, probations
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
@@ -28,6 +30,7 @@ class _Doubt(NamedTuple):
 
     sentence: str
     ends_by_itself: bool = False
+    needs_write: bool = False
 
 
 def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
@@ -49,13 +52,24 @@ def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
     elif state.node.id in asked.health.findings.links.diagnosis.outgoing:
         yield f"This node {_CANT_CONNECT}. Ask the sidecar of another node."
     else:
-        yield from (doubt.sentence for doubt in doubts.values())
+        yield from dict.fromkeys(doubt.sentence for doubt in doubts.values())
         yield _consequence(asked, counting, quorum.quorum)
         returning = [other for other, doubt in doubts.items() if doubt.ends_by_itself]
         if len(counting) + len(returning) >= needed:
             yield f"This ends by itself, if nothing else goes wrong with {state.names_of(returning)}."
         elif not doubts and (joined := _non_voters(asked)):
             yield f"If the cluster is about to promote {state.names_of(joined)}, this ends by itself."
+
+
+def counting_voters(asked: RestartQuestion) -> list[str]:
+    """Return the other voters on which the cluster can rely during the restart."""
+    doubts = _doubts(asked)
+    return [other for other in asked.others if other not in doubts]
+
+
+def needs_write(asked: RestartQuestion) -> bool:
+    """Return whether a voter does not count only because the cluster is idle."""
+    return any(doubt.needs_write for doubt in _doubts(asked).values())
 
 
 def _non_voters(asked: RestartQuestion) -> list[str]:
@@ -78,7 +92,9 @@ def _doubts(asked: RestartQuestion) -> dict[str, _Doubt]:
     A repair must not wait, so only the voters' present state counts for it.
     """
     # A problem keeps firing for some seconds after a voter's return, so a probation is the better reason.
-    of_history = {} if asked.is_repair else {**_with_problem(asked), **_on_probation(asked)}
+    of_history = (
+        {} if asked.is_repair else {**_with_problem(asked), **_on_probation(asked), **_named_by_page(asked)}
+    )
     doubts = {}
     for other in asked.others:
         if why := _present_doubt(asked, other):
@@ -86,7 +102,36 @@ def _doubts(asked: RestartQuestion) -> dict[str, _Doubt]:
             doubts[other] = _Doubt(f"{asked.state.name_of(other)} {why}.", is_returning)
         elif other in of_history:
             doubts[other] = of_history[other]
-    return doubts
+    return doubts if asked.is_repair else doubts | _without_proof(asked, doubts.keys())
+
+
+def _without_proof(asked: RestartQuestion, doubted: Collection[str]) -> dict[str, _Doubt]:
+    """Return the voters that lack a proof, except those that are ``doubted`` anyway."""
+    proofs = VoterProofs(asked)
+    lacking = {peer: lack for peer, lack in proofs.lacking.items() if peer not in doubted}
+    return {
+        peer: _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE)
+        for peer, lack in lacking.items()
+    }
+
+
+def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:
+    """Return the voters that an open page names as faulty, so that the pager and this answer agree.
+
+    A voter that was only down, and has returned, keeps its short wait.
+    """
+    vote = asked.verdict.vote
+    told = (alert for received in vote.recent.values() for alert in received.assessment.told)
+    named = {
+        peer for alert in told if alert.gravity >= Gravity.AT_RISK for peer in (alert.peer, *alert.missing)
+    }
+    return {
+        peer: _Doubt(
+            f"{asked.state.name_of(peer)} has failed, and its page is still open.", ends_by_itself=True
+        )
+        for peer in named.intersection(asked.others)
+        if has_dropped_out(vote.recent.values(), peer)
+    }
 
 
 def _present_doubt(asked: RestartQuestion, other: str) -> str:

@@ -23,6 +23,7 @@ from raft_exporter.health.history.entry_rate import EntryRate
 from raft_exporter.health.history.interruptions import Interruptions
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
 from raft_exporter.health.history.outages import Outage
+from raft_exporter.health.history.own_proofs import OwnProofs
 from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
 from raft_exporter.health.history.rejoin import Rejoin
 from raft_exporter.health.history.slow_followers import SlowFollowers
@@ -91,6 +92,7 @@ class Trends:
         self.store_errors = 0
         """How often the database has failed in the last ten minutes."""
         self.state_machine = ApplyProgress()
+        self.proofs = OwnProofs()
         self._outage_paged_at = NEVER
         self.slow_writes = SlowWrites()
         self.bad_time = BadTime()
@@ -159,6 +161,7 @@ class Trends:
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
         self.state_machine.update(pending, applied, now)
+        self.proofs.update(state, sidecar.write_probe, self.state_machine.stuck_since, now)
         if sidecar.profile.raft_uses_api_certificate:
             has_leader = status is not None and state.node.has_leader
             self.certificate_change = self._certificates.change(

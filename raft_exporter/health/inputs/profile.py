@@ -28,6 +28,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """A server is sealed when it starts, and the leader serves clients only after it has become active."""
     needs_keys: bool = False
     """A sealed server waits for the unseal keys."""
+    takes_any_write: bool = False
+    """An operator can always cause a harmless write, so an idle cluster must prove that it stores one."""
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."

@@ -189,6 +189,13 @@ def _gaps_in(received: ReceivedReport) -> dict[str, list[Gap]]:
     return gaps
 
 
+def has_dropped_out(reports: Iterable[ReceivedReport], peer: str) -> bool:
+    """Return whether the last gap of a voter was a dropout, and not a restart, by any of the ``reports``."""
+    gaps = [gap for received in reports for gap in _gaps_in(received).get(peer, ())]
+    restarted_at = max((gap.ended for gap in gaps if gap.is_restart), default=NEVER)
+    return any(gap.ended > restarted_at + AFTER_RESTART for gap in gaps)
+
+
 def probations(reports: Iterable[ReceivedReport], voters: Sequence[str], now: float) -> dict[str, Probation]:
     """Return the ``voters`` that have not kept up for long enough, according to any of the ``reports``."""
     histories = [_gaps_in(received) for received in reports]

@@ -31,6 +31,8 @@ class AgentForwarding:
         self._leader, self._request, self._due = "", PatientRequest(path), NEVER
         self.worked_at = NEVER
         """When the last read was sent that the leader has answered."""
+        self.is_refused = False
+        """Whether the last read was refused, so that no read can prove anything."""
 
     def fails(self, api: Api, leader: str, now: float) -> bool:
         """Send the read that tests the forwarding, if it is due. Return whether these reads keep failing.
@@ -41,6 +43,7 @@ class AgentForwarding:
             self._leader, self._request, self._due = leader, PatientRequest(self._path), now + _INTERVAL
         if late := self._request.late(now):
             answer, asked_ago = late
+            self.is_refused = answer.status == HTTPStatus.FORBIDDEN
             if answer.status == HTTPStatus.OK:
                 self.worked_at = now - asked_ago
         if leader and now >= self._due:

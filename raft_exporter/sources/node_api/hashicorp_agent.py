@@ -238,6 +238,7 @@ class Agent(Adapter):
         opinion = await self._opinion(api, own, members, status.role)
         if self._cannot_forward(api, status, received_at):
             opinion = replace(opinion, cannot_forward=True, requests_fail=True)
+        status = replace(status, tests_requests=not self._forwarding.is_refused)
         if self._forwarding.worked_at > NEVER:
             status = replace(status, forwarded_age=received_at - self._forwarding.worked_at)
         self._role = status.role

@@ -329,6 +329,7 @@ class VaultAdapter(Adapter):
             self._status(health, leader, leadership),
             protocol_version=protocol_version,
             forwarded_age=self._forwarded_age(health, began),
+            tests_requests=not self._why_untested(health),
             age=loop.time() - began,
         )
         if status.leader_id == "":
@@ -476,13 +477,15 @@ class VaultAdapter(Adapter):
             self._forwarded_read = ForwardedRead(active)
         if is_unproven and not health.is_dr_secondary:
             self._forwarded_read.send_if_due(api.without(NO_FORWARDING), self._pace)
-        hint = _NO_REDIRECT_TEST if api.is_socket else ""
-        if health.standby and health.ha_connection_healthy is None:
-            if health.is_dr_secondary:
-                hint = _NO_READ_ON_SECONDARY
-            elif self._forwarded_read.is_refused:
-                hint = _NO_FORWARDED_READ
-        self._set_hint(FORWARDING, hint)
+        self._set_hint(FORWARDING, self._why_untested(health) or (_NO_REDIRECT_TEST if api.is_socket else ""))
+
+    def _why_untested(self, health: Health) -> str:
+        """Return why nothing can show that this standby forwards requests. Empty if something can."""
+        if not health.standby or health.ha_connection_healthy is not None:
+            return ""
+        if health.is_dr_secondary:
+            return _NO_READ_ON_SECONDARY
+        return _NO_FORWARDED_READ if self._forwarded_read.is_refused else ""
 
     def _forwarded_age(self, health: Health, began: float) -> float | None:
         """Return how long before the poll ``began`` the forwarding last worked. None if it never has."""

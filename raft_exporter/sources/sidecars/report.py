@@ -47,6 +47,7 @@ from raft_exporter.cluster.evidence import (
     ReportedLog,
     ReportedMember,
     ReportedOverride,
+    ReportedProofs,
     ReportedRoster,
     ReportedVoter,
     Seat,
@@ -169,6 +170,7 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
     StepTimes: ("_StepTimes", _in_seconds("store", "append", "to_leader")),
     Acceptance: ("_Acceptance", _in_seconds("age")),
     ReportedHistory: ("_History", {}),
+    ReportedProofs: ("_Proofs", _in_seconds("entry_age", "served_age")),
     Assessment: (
         "_Assessment",
         {
