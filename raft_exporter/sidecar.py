@@ -565,6 +565,7 @@ class Sidecar:
             address=opinion.address,
             cluster_id=opinion.cluster_id,
             removed=self.health.sidecar.api_sign is Sign.REMOVED,
+            has_ticket=any(not each.has_ended for each in self.health.exported.series.values()),
         )
 
     def _set_test_alert(self, active: bool) -> None:

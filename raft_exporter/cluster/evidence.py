@@ -477,6 +477,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
       started.
     - ``not_joined``: the member's sidecar has no report, because its server has no data.
     - ``knows_removal``: the member's sidecar has no report, because its server regards itself as removed.
+    - ``has_ticket``: the member's sidecar has no report, but has an open alert.
     - ``new_ip``: this is the first result since the member's host name has resolved to a different IP
       address.
     - ``sign`` is why the probe failed, if the error shows that.
@@ -502,6 +503,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     guessed: bool = False
     not_joined: bool = False
     knows_removal: bool = False
+    has_ticket: bool = False
 
 
 class ReportedMember(Struct, frozen=True):

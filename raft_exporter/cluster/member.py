@@ -213,6 +213,8 @@ class Member:
         """When the member last answered a probe of its Raft port."""
         self.sealed_at = NEVER
         """When the member's own sidecar last answered "my server is sealed" instead of sending a report."""
+        self.unreported_ticket_at = NEVER
+        """When the member's sidecar last had an open alert, but no report that could name it."""
         self.not_joined_at = NEVER
         """When the member's own sidecar last answered "my server has no data" instead of sending a report."""
         self.ended_at = NEVER
@@ -494,6 +496,7 @@ class Member:
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sidecar_times_out = self.has_silent_sidecar and result.outcome is Outcome.TIMEOUT
             self.sealed_at = at if result.sealed else NEVER
+            self.unreported_ticket_at = at if result.has_ticket else NEVER
             self.not_joined_at = at if result.not_joined else NEVER
             self.knew_removal_at = at if result.knows_removal else self.knew_removal_at
             return

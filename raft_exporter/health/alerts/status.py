@@ -279,6 +279,7 @@ def _other_doubts(
     if state.has_just_woken(now):
         yield Doubt(JUST_WOKEN)
     yield from _missing_sidecars(state, verdict)
+    yield from _unreported_tickets(state, now)
     if not (verdict.problems or (verdict.pending and was_well)):
         yield from _unexplained_risks(state, verdict, briefly_behind, now)
     if not (verdict.problems or verdict.pending or state.muted(now)):
@@ -311,6 +312,17 @@ def _missing_sidecars(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
         yield Doubt(
             f"The sidecars have just restarted, and there is no report from {state.names_of(missing)} yet. "
             "Ask again in half a minute."
+        )
+
+
+def _unreported_tickets(state: ClusterState, now: float) -> Iterator[Doubt]:
+    """Yield a doubt if a voter's sidecar has an open alert, but can't report it without its node's id."""
+    voters = state.members.voters
+    if peers := [
+        each.server.id for each in voters if now - each.unreported_ticket_at < state.thresholds.gone_after
+    ]:
+        yield Doubt(
+            f"The sidecar on {state.names_of(peers)} has an open alert. Run raft-exporter doctor there."
         )
 
 

@@ -105,7 +105,13 @@ class FetchLoop(ABC):
         host_age = 0.0 if host_answered else None
         result = ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age)
         self._take(
-            replace(result, sealed=node.is_sealed, not_joined=node.not_joined, knows_removal=node.removed)
+            replace(
+                result,
+                sealed=node.is_sealed,
+                not_joined=node.not_joined,
+                knows_removal=node.removed,
+                has_ticket=node.has_ticket,
+            )
         )
 
     async def _rest(self, began: float) -> None:

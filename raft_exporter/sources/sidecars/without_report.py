@@ -32,6 +32,8 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     cluster_id: Annotated[str, Meta(max_length=256)] = ""
     removed: bool = False
     """Whether the server regards itself as removed."""
+    has_ticket: bool = False
+    """Whether this sidecar has an open alert. Without a report, the others can't learn which one."""
 
     @property
     def is_sealed(self) -> bool:

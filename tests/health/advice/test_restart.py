@@ -105,8 +105,14 @@ def growing(story, until, delay):
     while story.now < until:
         index = 100 + int(story.now * 100)
         behind = probe("n3", last_log_index=max(index - int(delay * 100), 10))
-        status = leading(last_log_index=index, commit_index=index)
-        story.run(story.now + 1, status, probe("n1"), probe("n2", last_log_index=index), behind)
+        status = leading(last_log_index=index, commit_index=index, applied_index=index)
+        story.run(
+            story.now + 1,
+            status,
+            probe("n1", last_log_index=index),
+            probe("n2", last_log_index=index),
+            behind,
+        )
 
 
 def test_a_member_that_still_catches_up_is_not_ready(story):

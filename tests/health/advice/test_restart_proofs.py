@@ -180,7 +180,10 @@ class OnlyProbes(Sidecars):
 def test_with_probes_alone_a_yes_says_what_it_assumes():
     advice = OnlyProbes().run(5).advice("n1", "n2")
     assert advice.safe
-    assert advice.unchecked == "No data source names the leader, so this assumes that writes work."
+    assert advice.unchecked == (
+        "No data source names the leader, so this assumes that writes work. "
+        "This assumes that n1 and n3 can store and apply writes, and serve clients."
+    )
 
 
 @pytest.mark.parametrize("node", ["n1", "n3"])

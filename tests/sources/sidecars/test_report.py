@@ -21,6 +21,7 @@ from raft_exporter.cluster.evidence import (
     ReportedLog,
     ReportedMember,
     ReportedOverride,
+    ReportedProofs,
     ReportedRoster,
     ReportedVoter,
     Seat,
@@ -112,6 +113,7 @@ REPORT = Report(
         gaps=(ReportedGap("n2", 12.5, is_restart=True),),
         database_size=4096,
         forwarded_age=2.5,
+        proofs=ReportedProofs(True, 1.5, True, 4.0),
         history=ReportedHistory(
             ("a",), 90, 89, True, True, Acceptance(17.0, "ann", "rebuild", True, ("a",), 4.0)
         ),
@@ -261,6 +263,12 @@ BODY = {
         "gaps": [{"id": "n2", "age_seconds": 12.5, "is_restart": True}],
         "database_size_bytes": 4096,
         "forwarded_age_seconds": 2.5,
+        "proofs": {
+            "sees_entries": True,
+            "entry_age_seconds": 1.5,
+            "tests_requests": True,
+            "served_age_seconds": 4.0,
+        },
         "history": {
             "identity": ["a"],
             "mark": 90,
