@@ -61,12 +61,16 @@ def test_an_idle_go_service_keeps_its_yes_and_names_the_assumption():
     assert advice.unchecked == "This assumes that n1 and n3 can store and apply writes, and serve clients."
 
 
-@pytest.mark.parametrize("stuck", [{"applied_index": 12}, {"fsm_pending": 5}])
+@pytest.mark.parametrize(
+    "stuck", [lambda _: {"applied_index": 12}, lambda second: {"fsm_pending": 1 + second}]
+)
 def test_followers_that_store_but_apply_nothing_do_not_allow_the_leaders_restart(stuck):
     cluster = serving()
-    cluster.status["n2"] |= stuck
-    cluster.status["n3"] |= stuck
-    advice = cluster.run(16).advice("n2", "n1")
+    for second in range(32):
+        cluster.status["n2"] |= stuck(second)
+        cluster.status["n3"] |= stuck(second)
+        cluster.run(0.5)
+    advice = cluster.advice("n2", "n1")
     assert advice.reasons[0].startswith("n2 and n3 have not stored and applied the latest entries.")
     assert not advice.needs_write
 
