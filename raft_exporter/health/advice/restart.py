@@ -30,8 +30,9 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.data_lost import DATA_LOST
+from raft_exporter.health.checks.leader import AFTER_YES
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
-from raft_exporter.health.inputs.templates import IF_SAFE, TemplateContext, for_system
+from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
@@ -123,7 +124,7 @@ class _Restart(RestartQuestion):
         The notification makes a restart depend on this answer. After a yes, that condition is left out.
         """
         sidecar = self.health.sidecar
-        unconditional = replace(sidecar.profile, instead={**sidecar.profile.instead, f" {IF_SAFE}": ""})
+        unconditional = replace(sidecar.profile, instead={**AFTER_YES, **sidecar.profile.instead})
         return self.worded(first, replace(sidecar, profile=unconditional) if is_safe else sidecar).step
 
     def _why_not_reserved(self) -> str:

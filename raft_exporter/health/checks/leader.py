@@ -249,6 +249,12 @@ _AUDIT: Final = Cause(
     "after a restart. Also check for overload. If you can't repair it quickly, stop the server with kill -9 "
     f"{IF_SAFE}, so that another one takes over.",
 )
+AFTER_YES: Final = {
+    _AUDIT.step: "To do that, stop the server with kill -9, so that another one takes over. Before it starts "
+    "again, check each audit device and the data disk on {member}: a full or hung one blocks all requests.",
+    f" {IF_SAFE}": "",
+}
+"""The words of a step that change if it follows "Restart n1 first", and what replaces them."""
 _API_DOWN: Final = Cause(
     "api_down",
     "On {member}, check for overload, a hung disk, a firewall at the API port, and too many open files. "

@@ -186,6 +186,18 @@ def test_a_leader_that_serves_no_requests_has_a_cause(system, api_up, cause):
     assert causes(story) == {"leader_unresponsive n1": cause}
 
 
+def test_the_yes_for_a_leader_with_a_full_audit_device_does_not_call_the_restart_useless():
+    story = healthy("vault")
+    story.table.inputs.up["node"] = True
+    for second in range(11, 25):
+        story.run(second, leading(), *ALL, RequestServed(served=False, waiting=second - 10.0))
+        story.take(reaches("n2", "n1", "n3"), reaches("n3", "n1", "n2"))
+    answer = advice(story, "n1")
+    assert answer.reasons == ()
+    assert answer.urgent.startswith("To do that, stop the server with kill -9")
+    assert "Before it starts again, check each audit device" in answer.urgent
+
+
 def test_a_follower_that_can_not_connect_to_its_leader_is_noticed():
     story = healthy(node=status())
     cut = (status(), LeaderHeard(), probe("n1"), probe("n3"), unreachable("n2"))
