@@ -37,6 +37,8 @@ _CONNECTION: Final = f"""\
 By default, they use the sidecar on this host: its Unix socket `{SOCKET}` if you can open it, else
 `{LOCAL_URL}`. If it requires authentication, set `{TOKEN}`, or `{USER}` and `{PASSWORD}`, in the environment.
 On a host with [several systems](installation.md#several-systems-on-one-host), `--system` selects one.
+`safe-to-restart` and `maintenance` take `--url` several times, for other sidecars of the cluster in case
+one is down.
 """
 
 

@@ -206,21 +206,8 @@ def _paths() -> _Json:
                 _json({"type": "object"}),
             )
         },
-        "/api/v1/safe-to-restart": {
-            "get": _get(
-                "Whether the node of this sidecar may be restarted now without a risk for the quorum.",
-                _json(_ref("RestartAdvice")),
-                404,
-            )
-        },
-        "/api/v1/safe-to-restart/{peer}": {
-            "get": _get(
-                "Whether a member may be restarted now without a risk for the quorum.",
-                _json(_ref("RestartAdvice")),
-                *(400, 404),
-                parameters=[peer],
-            )
-        },
+        "/api/v1/safe-to-restart": {"get": _restart_advice("the node of this sidecar")},
+        "/api/v1/safe-to-restart/{peer}": {"get": _restart_advice("a member", peer)},
         "/api/v1/events": {
             "get": _get(
                 "The event log, oldest event first.",
@@ -316,6 +303,18 @@ def _schemas() -> _Json:
     wanted = named["WantedOverride"]["properties"]
     wanted |= {"state": {"type": "string", "enum": list(FORCED)}, "reason": _TEXT, "author": _TEXT}
     return named
+
+
+def _restart_advice(subject: str, *parameters: _Json) -> _Json:
+    advice = _json(_ref("RestartAdvice"))
+    fail = _number("fail", 0, 0, 1, "With 1, a refusal has the status 409.")
+    summary = f"Whether {subject} may be restarted now without a risk for the quorum."
+    operation = _get(summary, advice, 400, 404, parameters=[*parameters, fail])
+    operation["responses"]["409"] = {
+        "description": "The restart is refused, and fail is 1.",
+        "content": advice,
+    }
+    return operation
 
 
 def _get(summary: str, content: _Json, *statuses: int, **more: Any) -> _Json:

@@ -17,7 +17,7 @@ from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
 from raft_exporter.cli.restarted_servers import THIS_NODE, ServersBySystem, restarts_of
 from raft_exporter.cli.safe_to_restart import are_safe, described, named, wait_until_safe
-from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice_of_urls
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
 from raft_exporter.health.advice.restart import RestartAdvice
@@ -81,7 +81,7 @@ def maintenance() -> None:
 @click.option("--reason", default="maintenance", show_default=True, help="Reason, shown to others.")
 @author_option
 @_whole_host_option
-@with_choice
+@with_choice_of_urls
 def start(
     sidecars: SidecarChoice,
     member: str,
@@ -99,6 +99,8 @@ def start(
     and caught up. The exit code is 1 if it was not safe and reserved in time. If the member already has a
     longer override, that override stays as it is.
     """
+    if not member:
+        sidecars.forget_spare_urls()
     if whole_host:
         clients = _whole_host(sidecars, member)
     else:
@@ -144,12 +146,14 @@ def start(
 @click.option("--reason", help="Reason, shown to others.")
 @author_option
 @_whole_host_option
-@with_choice
+@with_choice_of_urls
 def end(sidecars: SidecarChoice, member: str, reason: str | None, author: str, *, whole_host: bool) -> None:
     """End the maintenance of MEMBER before it ends by itself.
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar.
     """
+    if not member:
+        sidecars.forget_spare_urls()
     failures: list[ClientError] = []
     clients = _whole_host(sidecars, member) if whole_host else {"": sidecars.one(member)}
     for system, client in clients.items():

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -18,7 +19,7 @@ from raft_exporter.cli.restarted_servers import (
     restarts_of,
     restarts_of_all_members,
 )
-from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
+from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice_of_urls
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
@@ -32,8 +33,10 @@ A member that has just stopped is not detected immediately.
 """
 
 _INTERVAL: Final = 0.5
-_REPEAT: Final = 60.0
-"""Seconds after which ``--wait`` prints again why the restart is not safe, if the reason is the same."""
+_NUMBER: Final = re.compile(
+    r"(?<![\w.:-])\d+(?:,\d+)*(?:\.\d+)?(?:[dhms]\d*)*(?![\w:-]|\.\d)(?: (?:m?s|seconds?|minutes?)\b)?"
+)
+"""Matches a count or a duration, such as 1,200, 59 s or 1m05s. It matches no part of n2 or 10.0.0.2."""
 
 
 @click.command(epilog="Example: raft-exporter safe-to-restart n2 --wait 10m")
@@ -52,7 +55,7 @@ _REPEAT: Final = 60.0
     help="Print only which of these MEMBERs to restart next. The leader comes last, unless it blocks "
     "writes: then it comes first. Without a MEMBER, choose from all members and print the id.",
 )
-@with_choice
+@with_choice_of_urls
 def safe_to_restart(
     sidecars: SidecarChoice, members: tuple[str, ...], *, patience: float, choose: bool
 ) -> None:
@@ -65,6 +68,8 @@ def safe_to_restart(
     """
     if len(members) > 1 and not choose:
         raise click.UsageError("expected one MEMBER, or --next")
+    if not members and not choose:
+        sidecars.forget_spare_urls()
 
     def ask() -> dict[str, RestartAdvice]:
         if choose and not members:
@@ -143,12 +148,12 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
     """Call ``ask`` until the restart has been safe for ``_CONFIRMED_AFTER`` seconds, and return its advice.
 
     After ``patience`` seconds, return a refusal instead. Meanwhile, print to standard error what the command
-    is waiting for.
+    is waiting for, each time that changes in more than a number.
     """
     began = time.monotonic()
     chosen: list[str] = []
     safe_since = began
-    shown, shown_at = "", began
+    shown = ""
     while True:
         now = time.monotonic()
         try:
@@ -167,9 +172,9 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
                 chosen, safe_since = ids, now
             elif now - safe_since >= _CONFIRMED_AFTER:
                 return advice
-        if obstacle and (obstacle != shown or now - shown_at >= _REPEAT):
+        if obstacle and _NUMBER.sub("#", obstacle) != shown:
             show(f"waiting, {duration(began + patience - now)} left: {obstacle}", err=True)
-            shown, shown_at = obstacle, now
+            shown = _NUMBER.sub("#", obstacle)
         time.sleep(_INTERVAL)
 
 

@@ -21,11 +21,12 @@ from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.runtime.unix_socket import LOCAL_URL, local_url
 from raft_exporter.views.cluster_view import MemberView
 from raft_exporter.views.member_lookup import find_members
-from raft_exporter.web.client import Credentials, SidecarClient
+from raft_exporter.web.client import Credentials, FailoverClient, SidecarClient
 
 USER: Final = "RAFT_EXPORTER_USER"
 PASSWORD: Final = "RAFT_EXPORTER_PASSWORD"  # noqa: S105 - the name of the variable
 
+_URL_HELP: Final = "URL of the sidecar, or unix:/path of its socket. Default: the sidecar on this host."
 _FILE: Final = click.Path(exists=True, dir_okay=False)
 
 
@@ -48,15 +49,21 @@ class SidecarChoice:
 
     A host can have one sidecar for each system that it runs, such as Consul and Nomad.
 
-    ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None.
+    ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None. ``spare_urls`` lead to
+    other sidecars of the same cluster, for the case that the one at ``url`` fails.
     """
 
-    def __init__(self, url: str | None, system: str | None, tls: TlsConfig) -> None:
+    def __init__(
+        self, url: str | None, system: str | None, tls: TlsConfig, spare_urls: Sequence[str] = ()
+    ) -> None:
         self.url, self.system, self.tls = url, system, tls
+        self._spare_urls = spare_urls
         self._credentials = _credentials()
-        if url and self._credentials.authorization() and _is_plain_to_another_host(url):
+        plain = [each for each in (*spare_urls, url) if each and _is_plain_to_another_host(each)]
+        if plain and self._credentials.authorization():
             secret = TOKEN if self._credentials.token else PASSWORD
-            text = f"{secret} travels unencrypted to {one_line(url)}. Use TLS, or run this on that host"
+            urls = one_line(", ".join(plain))
+            text = f"{secret} travels unencrypted to {urls}. Use TLS, or run this on that host"
             show(f"raft-exporter: warning: {text}", err=True)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
@@ -71,6 +78,10 @@ class SidecarChoice:
         """The sidecars by system, if the host has several and no option selects one. Otherwise empty."""
         return {} if self.url or self.system or len(self._on_host) < 2 else self._by_system()
 
+    def forget_spare_urls(self) -> None:
+        """Ask only the sidecar at ``url``. That is for a command about the server of that sidecar."""
+        self._spare_urls = ()
+
     def one(self, member: str = "") -> SidecarClient:
         """Return the one sidecar that a command should ask.
 
@@ -81,6 +92,8 @@ class SidecarChoice:
         """
         if self.system:
             return self._of_system(self.system)
+        if self.url and self._spare_urls:
+            return FailoverClient([*map(self._connect, (self.url, *self._spare_urls))])
         first = next((each for each in self._on_host if each.port is not None), None)
         if first and self.candidates:
             client = self.candidates[self.system_of(member)]
@@ -204,12 +217,19 @@ def _system_of(client: SidecarClient) -> str | None:
 
 def with_choice(command: Callable[..., None]) -> Callable[..., None]:
     """Add the options that select a sidecar, and pass a SidecarChoice to the command as first argument."""
+    return _with_options(command, click.option("--url", callback=_base_urls, help=_URL_HELP))
 
-    @click.option(
-        "--url",
-        callback=_base_url,
-        help="URL of the sidecar, or unix:/path of its socket. Default: the sidecar on this host.",
-    )
+
+def with_choice_of_urls(command: Callable[..., None]) -> Callable[..., None]:
+    """Do the same as :func:`with_choice`, for a command that must outlast the reboot of a sidecar's host."""
+    text = f"{_URL_HELP} Repeat it for other sidecars of the cluster, in case one is down."
+    return _with_options(command, click.option("--url", multiple=True, callback=_base_urls, help=text))
+
+
+def _with_options(
+    command: Callable[..., None], url_option: Callable[[Callable[..., None]], Callable[..., None]]
+) -> Callable[..., None]:
+    @url_option
     @click.option("--system", help="System to query on a host with several sidecars, such as nomad.")
     @click.option("--ca-file", type=_FILE, help="CA certificates for https. Default: those of the system.")
     @click.option("--cert-file", type=_FILE, help="Client certificate for https.")
@@ -217,7 +237,7 @@ def with_choice(command: Callable[..., None]) -> Callable[..., None]:
     @functools.wraps(command)
     def run(
         *,
-        url: str | None,
+        url: Sequence[str],
         system: str | None,
         ca_file: str | None,
         cert_file: str | None,
@@ -228,7 +248,9 @@ def with_choice(command: Callable[..., None]) -> Callable[..., None]:
             raise click.UsageError("--key-file requires --cert-file")
         if url and system:
             raise click.UsageError("expected --url or --system, not both")
-        command(SidecarChoice(url, system, TlsConfig(ca_file, cert_file, key_file)), **options)
+        # The last URL is asked first, because it is the one that counts for all other commands.
+        tls = TlsConfig(ca_file, cert_file, key_file)
+        command(SidecarChoice(url[-1] if url else None, system, tls, url[:-1]), **options)
 
     return run
 
@@ -246,8 +268,12 @@ def _credentials() -> Credentials:
     )
 
 
-def _base_url(_: click.Context, __: click.Parameter, text: str | None) -> str | None:
-    if text is None or text.startswith("unix:/"):
+def _base_urls(_: click.Context, __: click.Parameter, given: str | Sequence[str] | None) -> list[str]:
+    return [*map(_base_url, [given] if isinstance(given, str) else given or ())]
+
+
+def _base_url(text: str) -> str:
+    if text.startswith("unix:/"):
         return text
     if "@" in text:
         # Refuse a password in the URL, because other users of this host can read the command line.

@@ -234,7 +234,12 @@ class Handlers:
     async def _safe_to_restart(self, request: web.Request) -> web.Response:
         name = request.match_info.get("peer")
         peer = self._member(name) if name else self._own_member()
-        return _json(self._parts.restart_advice(peer))
+        fails = _number(request, "fail", 0, 0, 1)
+        advice = self._parts.restart_advice(peer)
+        response = _json(advice)
+        if fails and not advice.safe:
+            response.set_status(web.HTTPConflict.status_code)
+        return response
 
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())

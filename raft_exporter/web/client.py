@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import base64
 import ssl
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import cached_property
 from http import HTTPStatus
 from http.client import responses
-from typing import Final, TypeAlias, TypeVar
+from typing import Any, Final, TypeAlias, TypeVar
 from urllib.parse import quote
 
 import msgspec
@@ -351,6 +351,33 @@ class SidecarClient:
             )
         refused = method != "GET" and status in {401, 403} and self.url == unix_socket.LOCAL_URL
         return hint + _SOCKET_HINT if refused and isinstance(unix_socket.fault(), PermissionError) else hint
+
+
+class FailoverClient(SidecarClient):
+    """Sends requests to one of several sidecars of a cluster, and turns to the next if a request fails.
+
+    It stays with a sidecar that answers. So a refused restart is never asked of another sidecar, and a host
+    that is off costs only one timeout. ``url`` and ``label`` are those of the present sidecar.
+    """
+
+    def __init__(self, clients: Sequence[SidecarClient]) -> None:
+        super().__init__(clients[0].url)
+        self._clients = [*clients]
+
+    def _fetch(self, method: str, path: str, **request: Any) -> bytes:
+        failures = []
+        for position, client in enumerate(self._clients):
+            try:
+                content = client._fetch(method, path, **request)
+            except ClientError as error:
+                failures.append(error)
+                continue
+            self._clients = self._clients[position:] + self._clients[:position]
+            self.url, self.label, self.for_others = client.url, client.label, client.for_others
+            return content
+        # A sidecar's own answer, such as that a name is wrong, says more than the silence of the others.
+        answered = (each for each in failures if each.status is not None)
+        raise next(answered, ClientError("; ".join(map(str, failures))))
 
 
 def _reason(body: bytes) -> str:

@@ -152,3 +152,23 @@ def test_an_unknown_name_is_not_waited_for(clock):
     with pytest.raises(UnknownMemberError):
         wait_until_safe(unknown, 600.0)
     assert clock.now == began
+
+
+@pytest.mark.parametrize(
+    ("first", "then", "lines"),
+    [
+        ("n3 is offline.", "n3 is offline.", 1),
+        ("n3 is 900 entries behind.", "n3 is 1,200 entries behind.", 1),
+        ("n3 was hung. Ask again in 1m05s.", "n3 was hung. Ask again in 59 s.", 1),
+        ("n3 is offline.", "n3 is sealed.", 2),
+        ("n3 is offline.", "n1 is offline.", 2),
+        ("vault-3 is offline.", "vault-1 is offline.", 2),
+        ("10.0.0.3:8300 is offline.", "10.0.0.1:8300 is offline.", 2),
+    ],
+)
+def test_a_reason_is_printed_again_only_if_more_than_a_number_changes(
+    requests_mock, clock, first, then, lines
+):
+    advise(requests_mock, "n2", first)
+    clock.at = [(10.0, lambda: advise(requests_mock, "n2", then))]
+    assert len(ask("n2", "--wait", "3m").stderr.splitlines()) == lines

@@ -316,6 +316,22 @@ async def test_a_member_can_be_named_by_its_host(sidecar, client):
     assert [each["peer"] for each in events] == ["1a-2b"]
 
 
+@pytest.mark.parametrize(
+    ("safe", "query", "expected"),
+    [(False, "", 200), (False, "?fail=0", 200), (False, "?fail=1", 409), (True, "?fail=1", 200)],
+)
+async def test_a_refused_restart_is_an_http_error_only_on_request(sidecar, safe, query, expected):
+    advice = replace(sidecar.restart_advice("n1"), safe=safe)
+    sidecar.restart_advice = lambda _: advice
+    async with sidecar.client() as client:
+        response = await client.get(f"/api/v1/safe-to-restart{query}")
+        assert (response.status, (await response.json())["safe"]) == (expected, safe)
+
+
+async def test_a_misspelled_value_of_fail_is_no_yes(client):
+    assert (await client.get("safe-to-restart?fail=yes"))[0] == 400
+
+
 async def test_without_a_name_the_restart_of_the_own_node_is_checked(sidecar, client):
     status, advice = await client.get("safe-to-restart/")
     assert (status, advice["id"]) == (200, "n1")
