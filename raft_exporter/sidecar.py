@@ -419,6 +419,7 @@ class Sidecar:
             free_disk=self._data.free,
             data_bytes=self._data.sizes,
             snapshot=self._data.snapshot,
+            snapshots_unread=self._data.snapshot is None,
             api_certificate=self._node.certificate,
             certificate_files=self._certificates.files,
             api_sign=self._node.sign,

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 import click
 from msgspec.structs import replace
 
+from raft_exporter.cli.diagnosis.snapshots import checked_advice
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
@@ -230,7 +231,7 @@ def _wait_for_turns(
     """Wait up to ``patience`` seconds until the restart is safe and reserved. Return each system's advice."""
 
     def advice_of(turn: _Turn) -> RestartAdvice:
-        advice = turn.client.restart_advice(turn.peer)
+        advice = checked_advice(turn.client, turn.peer)
         return replace(advice, safe=False, reasons=(advice.not_reserved,)) if _is_pending(advice) else advice
 
     def ask() -> dict[str, RestartAdvice]:

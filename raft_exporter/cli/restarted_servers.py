@@ -11,6 +11,7 @@ from typing import Final, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
+from raft_exporter.cli.diagnosis.snapshots import checked_advice
 from raft_exporter.cli.sidecar_options import SidecarChoice
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.inputs.templates import for_system
@@ -58,7 +59,7 @@ class RestartedServer(NamedTuple):
 
         If ``peers`` has several candidates for the server, the restart must be safe for each of them.
         """
-        answers = [self.client.restart_advice(peer) for peer in self.peers]
+        answers = [checked_advice(self.client, peer) for peer in self.peers]
         if refusal := next((each for each in answers if not each.safe), None):
             reasons = [for_system(each, self.client.system) for each in refusal.reasons]
             doubt = [] if self.is_certain else [_UNCERTAIN.format(name=refusal.name)]

@@ -718,6 +718,8 @@ class ReportedProofs(Struct, frozen=True):
     """Whether the sidecar can observe ``served_age`` without the write probe."""
     served_age: Age | None = None
     """The seconds since the server last served a request that needs the leader."""
+    snapshots_unread: bool = False
+    """Whether the sidecar can't list the server's snapshots."""
 
 
 class Acceptance(Struct, frozen=True):

@@ -11,7 +11,8 @@ import os
 import pwd
 import re
 import stat
-from collections.abc import Callable, Iterable, Mapping
+import time
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
@@ -38,6 +39,13 @@ _FOLDERS: Final = ("", "raft", "server/raft")
 """The folders below the data directory in which the systems keep those files."""
 _SNAPSHOT_NAME: Final = re.compile(r"(\d+)-(\d+)-\d{13}\b")
 """Matches the name of one of Raft's snapshots: its term, its index, and the Unix time in milliseconds."""
+_STILL_WRITTEN: Final = 60.0
+"""Seconds after its last change for which an unfinished snapshot counts as a part of the next one.
+
+hashicorp/raft never deletes the unfinished snapshot that a killed server leaves.
+"""
+_ABANDONED: Final = 3600.0
+"""Seconds without a change after which an unfinished snapshot can be deleted."""
 _UNMAPPED: Final = 65534
 """The user id that Linux shows for a file whose real owner is not mapped into the process's user namespace.
 
@@ -140,8 +148,26 @@ def _latest_snapshot(folder: str) -> SnapshotFiles:
     if not finished:
         return SnapshotFiles()
     term, index, latest = max(finished)
-    unfinished = (_size(f"{folder}/{name.string}") or 0 for name in names if name.string.endswith(".tmp"))
-    return SnapshotFiles(term, index, _size(f"{folder}/{latest}") or 0, sum(unfinished))
+    written = (_size(path) or 0 for path, age in _unfinished(folder) if age < _STILL_WRITTEN)
+    return SnapshotFiles(term, index, _size(f"{folder}/{latest}") or 0, sum(written))
+
+
+def abandoned_snapshots(data_dir: str) -> list[str]:
+    """Return the paths of the unfinished snapshots that the server stopped writing long ago."""
+    found: list[str] = []
+    for folder in raft_paths(data_dir, ["snapshots"]):
+        with suppress(OSError):
+            found += [os.path.normpath(path) for path, age in _unfinished(folder) if age >= _ABANDONED]
+    return sorted(found)
+
+
+def _unfinished(folder: str) -> Iterator[tuple[str, float]]:
+    """Yield the path of each unfinished snapshot, and the seconds since any of its files has changed."""
+    for path in raft_entries(Path(folder)):
+        if path.suffix == ".tmp":
+            with suppress(FileNotFoundError, NotADirectoryError):  # the server has just finished it
+                changed_at = max(each.lstat().st_mtime for each in (path, *path.iterdir()))
+                yield str(path), time.time() - changed_at
 
 
 def _raft_folder(path: str) -> tuple[str, str]:

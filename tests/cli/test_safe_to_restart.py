@@ -12,6 +12,7 @@ from tests.web.fake_sidecar import cluster, member, offline_check
 @pytest.fixture(autouse=True)
 def long_ago_started(requests_mock):
     answer(requests_mock, "uptime", {"seconds": 3600.0})
+    answer(requests_mock, "cluster", cluster(member("n1"), member("n2"), member("n3")))
 
 
 def advise(requests_mock, peer, *reasons, path=None, **facts):

@@ -3,6 +3,7 @@
 import os
 import shutil
 import threading
+import time
 from types import SimpleNamespace
 
 import pytest
@@ -131,6 +132,18 @@ def test_the_server_starts_from_the_snapshot_with_the_highest_term(tmp_path):
         (tmp_path / "raft/snapshots" / name).mkdir(parents=True)
         (tmp_path / "raft/snapshots" / name / "state.bin").write_bytes(b"x" * size)
     assert disk.snapshot_files(str(tmp_path)) == SnapshotFiles(term=10, index=40, size=2, unfinished=4)
+
+
+@pytest.mark.parametrize(("age", "needs", "is_abandoned"), [(5, 2, False), (90, 6, False), (4000, 6, True)])
+def test_an_unfinished_snapshot_that_is_no_longer_written_is_used_space(tmp_path, age, needs, is_abandoned):
+    finished, unfinished = (tmp_path / f"raft/snapshots/9-50-170000000000{end}" for end in ("0", "1.tmp"))
+    for folder, size in ((finished, 6), (unfinished, 4)):
+        folder.mkdir(parents=True)
+        (folder / "state.bin").write_bytes(b"x" * size)
+        os.utime(folder / "state.bin", (0, time.time() - age))
+        os.utime(folder, (0, 0))
+    assert disk.snapshot_files(str(tmp_path)).needs == needs
+    assert disk.abandoned_snapshots(str(tmp_path)) == [str(unfinished)] * is_abandoned
 
 
 @pytest.mark.parametrize(("uid", "owner"), [(0, "root"), (4_000_123, "4000123"), (65534, "")])

@@ -14,7 +14,8 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cli.diagnosis import programs
 from raft_exporter.health.checks.node import DISK_FULL, DISK_FULL_SOON, LOG_GROWING
-from raft_exporter.sources.disk import raft_entries, raft_paths
+from raft_exporter.runtime.text import one_line
+from raft_exporter.sources.disk import abandoned_snapshots, raft_entries, raft_paths
 
 _ABOUT_SPACE: Final = frozenset(check.name for check in (DISK_FULL, DISK_FULL_SOON, LOG_GROWING))
 _NEARLY_FULL: Final = 0.9
@@ -60,7 +61,13 @@ def _measure(data_dir: str, *, is_asked: bool) -> list[str]:
         advice = " Run this command as root." * isinstance(error, PermissionError)
         return [f"Can't measure Raft's files in {data_dir}: {error.strerror}.{advice}"]
     # A container can have a mount of the disk that hides Raft's files. Their size is then unknown.
-    return [_sentences(sizes, disk)] if sizes.total() else []
+    return [_sentences(sizes, disk) + leftovers(data_dir)] if sizes.total() else []
+
+
+def leftovers(data_dir: str) -> str:
+    """Return a sentence that names the abandoned snapshots, after a space. Empty if there are none."""
+    paths = one_line(", ".join(abandoned_snapshots(data_dir)))
+    return paths and f" You can delete only these unfinished snapshots, which are no longer written: {paths}"
 
 
 def _disk_use(folder: str) -> DiskUse:

@@ -40,6 +40,8 @@ from raft_exporter.health.voters.standing import Absence, Standing
 from raft_exporter.health.write_sentences import joined
 
 _NO_LEADER_SOURCE: Final = "No data source names the leader, so this assumes that writes work."
+UNREAD_SNAPSHOTS: Final = "This assumes that {member} can start from its snapshots."
+"""A command that can read the snapshots itself removes this sentence."""
 _STARTING: Final = (
     "has not finished starting, and a restart would begin the start again. Run raft-exporter doctor there. "
     "If the start makes no progress, stop the server: a stopped one gets a yes."
@@ -85,6 +87,8 @@ class RestartAdvice(Struct, frozen=True):
     """What the answer "safe" rests on."""
     needs_write: bool = False
     """Whether the cluster is idle, and must first store a write."""
+    repair: bool = False
+    """Whether the restart is a repair: the voter does not work, or is a leader that blocks writes."""
 
 
 def restart_advice(
@@ -116,6 +120,7 @@ class _Restart(RestartQuestion):
             unchecked="" if reasons else self._assumptions(),
             evidence="" if reasons else self._evidence(),
             needs_write=bool(reasons) and self._needs_proofs() and needs_write(self),
+            repair=self.is_repair,
         )
 
     def _urgent(self, first: Problem, *, is_safe: bool) -> str:
@@ -313,9 +318,19 @@ class _Restart(RestartQuestion):
             or f"The logs of {self.state.names_of(counting)} are up to date."
         )
 
+    def _are_snapshots_read(self) -> bool:
+        """Return whether the sidecar beside ``peer`` is known to read its snapshots."""
+        if self.peer == self.state.node.id:
+            return not self.health.sidecar.snapshots_unread
+        received = self.verdict.vote.recent.get(self.peer)
+        proofs = received.assessment.proofs if received else None
+        return proofs is not None and not proofs.snapshots_unread
+
     def _assumptions(self) -> str:
         """Return what a yes assumes without proof. Empty if it assumes nothing."""
         if not self._needs_proofs():
             return unchecked_links(self)
         of_leader = _NO_LEADER_SOURCE if never_sees_leader(self) else ""
-        return joined(unchecked_links(self), of_leader, *VoterProofs(self).assumptions(counting_voters(self)))
+        of_others = VoterProofs(self).assumptions(counting_voters(self))
+        of_snapshots = "" if self._are_snapshots_read() else UNREAD_SNAPSHOTS.format(member=self.name)
+        return joined(unchecked_links(self), of_leader, *of_others, of_snapshots)

@@ -18,6 +18,7 @@ class OwnProofs:
         self._entry_at = self._served_at = self._stopped_at = NEVER
         self._sees_entries = self._tests_requests = False
         self._status: NodeStatus | None = None
+        self.snapshots_unread = False
 
     def update(
         self, state: ClusterState, probe: WriteProbeState | None, stuck_since: float | None, now: float
@@ -42,7 +43,9 @@ class OwnProofs:
     def report(self, now: float) -> ReportedProofs:
         """Return the proofs for the report."""
         entry, served = (at if at > self._stopped_at else NEVER for at in (self._entry_at, self._served_at))
-        return ReportedProofs(self._sees_entries, age(entry, now), self._tests_requests, age(served, now))
+        return ReportedProofs(
+            self._sees_entries, age(entry, now), self._tests_requests, age(served, now), self.snapshots_unread
+        )
 
     def _has_forwarded(self, status: NodeStatus) -> bool:
         """Return whether a new status has a new result of the forwarding test: its age has not grown.

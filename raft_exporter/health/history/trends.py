@@ -161,6 +161,7 @@ class Trends:
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
         self.state_machine.update(pending, applied, now)
+        self.proofs.snapshots_unread = sidecar.snapshots_unread
         self.proofs.update(state, sidecar.write_probe, self.state_machine.stuck_since, now)
         if sidecar.profile.raft_uses_api_certificate:
             has_leader = status is not None and state.node.has_leader

@@ -42,6 +42,8 @@ class SidecarStatus(Struct, frozen=True):
     """The size of each part of the node's Raft data."""
     snapshot: SnapshotFiles | None = None
     """The snapshot from which the node would start. None if the sidecar can't see the node's snapshots."""
+    snapshots_unread: bool = False
+    """Whether the sidecar has no folder of snapshots that it can list."""
     api_certificate: Certificate | None = None
     certificate_files: tuple[CertificateFile, ...] = ()
     """The sidecar's own certificates and CAs."""

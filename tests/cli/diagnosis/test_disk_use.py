@@ -49,6 +49,15 @@ def test_the_largest_of_rafts_files_comes_first(disk, files, listed):
     ]
 
 
+def test_an_abandoned_snapshot_is_named_for_deletion(disk, tmp_path):
+    file = tmp_path / "raft/snapshots/2-9-1799100000000.tmp/state.bin"
+    data_dir = disk({file: 2}, used=3, free=0)
+    for path in (file, file.parent):
+        os.utime(path, (0, 0))
+    (text,) = what_fills(data_dir, ())
+    assert text.endswith(f"unfinished snapshots, which are no longer written: {file.parent}")
+
+
 def test_a_disk_that_other_files_fill_gets_no_advice_about_rafts_files(disk):
     (text,) = what_fills(disk({"raft/raft.db": 1}, used=2049, free=7), ())
     assert text.endswith("(raft.db 1 MiB), other files use 2.0 GiB, and 7 MiB is free.")

@@ -33,6 +33,15 @@ def test_a_yes_says_what_it_rests_on():
     assert (advice.safe, advice.unchecked) == (True, "")
 
 
+def test_a_yes_says_that_the_sidecar_of_the_server_cannot_read_its_snapshots():
+    cluster = serving()
+    cluster["n2"].sidecar = replace(cluster["n2"].sidecar, snapshots_unread=True)
+    cluster.run(2)
+    for asked in ("n1", "n2"):
+        assert cluster.advice(asked, "n2").unchecked == "This assumes that n2 can start from its snapshots."
+    assert not cluster.advice("n2", "n3").unchecked
+
+
 def test_an_idle_cluster_needs_one_write():
     cluster = idle(serving())
     advice = cluster.advice("n1", "n2")

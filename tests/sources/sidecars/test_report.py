@@ -113,7 +113,7 @@ REPORT = Report(
         gaps=(ReportedGap("n2", 12.5, is_restart=True),),
         database_size=4096,
         forwarded_age=2.5,
-        proofs=ReportedProofs(True, 1.5, True, 4.0),
+        proofs=ReportedProofs(True, 1.5, True, 4.0, True),
         history=ReportedHistory(
             ("a",), 90, 89, True, True, Acceptance(17.0, "ann", "rebuild", True, ("a",), 4.0)
         ),
@@ -268,6 +268,7 @@ BODY = {
             "entry_age_seconds": 1.5,
             "tests_requests": True,
             "served_age_seconds": 4.0,
+            "snapshots_unread": True,
         },
         "history": {
             "identity": ["a"],
