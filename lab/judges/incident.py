@@ -12,6 +12,7 @@ from math import inf
 from typing import Final
 
 from lab.judges.belief import Effect, Heard, Times, first_messages
+from raft_exporter.health.checks.quorum import STILL_COMMITS
 from raft_exporter.health.write_sentences import WriteEffect
 
 CALM: Final = 60.0
@@ -30,10 +31,15 @@ class Gravity(IntEnum):
     NO_QUORUM = 3
 
 
+def says_writes_may_stop(summary: str) -> bool:
+    """Return whether the title of a page about an outage says that writes still work."""
+    return WriteEffect.MAY_STOP in summary or STILL_COMMITS.summary in summary
+
+
 def gravity(page: Heard) -> Gravity:
     if page.effect is not Effect.BLOCKED:
         return Gravity.NONE
-    if WriteEffect.MAY_STOP in page.summary:
+    if says_writes_may_stop(page.summary):
         return Gravity.MAY_STOP
     return Gravity.NO_QUORUM if page.name == "RaftQuorumLost" else Gravity.OUTAGE
 

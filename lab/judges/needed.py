@@ -1,14 +1,14 @@
 """The rules about the notifications at the receiver: each one must need a person."""
 
+from enum import IntEnum
 from itertools import permutations
 from math import inf
 
 from lab.judges.belief import OUTAGES
 from lab.judges.counting import COUNTING, adds_up_steps, is_true
 from lab.judges.history import Rule, Step
-from lab.judges.incident import NEW_STEP
+from lab.judges.incident import NEW_STEP, says_writes_may_stop
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.write_sentences import WriteEffect
 
 PAUSE = 15.0
 """Seconds for which writes can pause in routine work."""
@@ -25,6 +25,16 @@ _HANDOVER = 75.0
 _BLAMING = {check.alert for check in CHECKS if check.meaning.lowers_tolerance} | {"RaftStateUnknown"}
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
 """A warning, and the failure that it announces. The step shortens the days between them to a minute."""
+
+
+class _Effect(IntEnum):
+    """What a notification says about writes, from the mildest."""
+
+    TICKET = 0
+    AT_RISK = 1
+    MAY_STOP = 2
+    OUTAGE = 3
+    NO_QUORUM = 4
 
 
 def needless(history, away):
@@ -87,13 +97,11 @@ def _blames(alert):
 
 
 def _effect(alert):
-    """A lost quorum is worse than any other outage: no election can end it.
-
-    That writes may stop is worse than a risk, and better than an outage.
-    """
-    if WriteEffect.MAY_STOP in alert.summary or "still committed" in alert.summary:
-        return 1.5
-    return (alert.severity == "critical") + (alert.name in OUTAGES) + (alert.name == "RaftQuorumLost")
+    if says_writes_may_stop(alert.summary):
+        return _Effect.MAY_STOP
+    if alert.name in OUTAGES:
+        return _Effect.NO_QUORUM if alert.name == "RaftQuorumLost" else _Effect.OUTAGE
+    return _Effect.AT_RISK if alert.severity == "critical" else _Effect.TICKET
 
 
 def _is_of_failed_sidecar(history, alert):

@@ -33,6 +33,13 @@ def test_a_graver_effect_is_news():
     assert repeated([(50, 100)], *heard) == []
 
 
+def test_a_quorum_that_is_lost_after_entries_were_still_committed_is_news():
+    warning = page(20, LOST, summary="Too few voters answer, but entries are still committed.")
+    assert list(untold_outages([warning], [(100, 200)])) == [(100, 200)]
+    worsened = page(110, LOST)._replace(labels={**warning.labels, "worsened": "true"})
+    assert repeated([(100, 200)], warning, worsened) == []
+
+
 @pytest.mark.parametrize(("at", "found"), [(80, [(80, 20)]), (115, [])])
 def test_another_cause_is_news_after_45_seconds(at, found):
     assert repeated([(10, 40), (70, 200)], page(20, LOST), page(at, STALLED, "n1")) == found

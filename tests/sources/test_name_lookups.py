@@ -165,6 +165,24 @@ async def test_reports_are_fetched_over_a_new_connection_while_the_name_server_f
         assert response.status == 200
 
 
+async def test_the_name_of_a_sidecar_is_looked_up_once(monkeypatch):
+    server, lookups = await working(monkeypatch)
+    server.asked.clear()
+    await SidecarResolver(lookups).resolve("n3", 19641)
+    assert server.asked == {"n3": 1}
+
+
+async def test_a_name_without_a_timely_answer_gets_a_lookup_without_timeout(monkeypatch):
+    server, lookups = await working(monkeypatch)
+
+    async def too_late(*_):
+        raise socket.gaierror(socket.EAI_AGAIN, "not in time")
+
+    monkeypatch.setattr(lookups, "look_up", too_late)
+    (found,) = await SidecarResolver(lookups).resolve("n3", 19641)
+    assert found["host"] == server.records["n3"]
+
+
 async def test_the_sidecar_of_a_deleted_pod_is_not_found(monkeypatch):
     server, lookups = await working(monkeypatch)
     resolver = SidecarResolver(lookups)

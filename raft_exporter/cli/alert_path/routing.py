@@ -53,11 +53,10 @@ class Route(Struct):
         """Return the routes that finally handle an alert, each with the settings that it inherits."""
         own = replace(self, **{name: getattr(self, name) or getattr(parent, name) for name in _INHERITED})
         found: list[Route] = []
-        for child in self.routes:
-            if _selects(alert, child.matchers, child.match, child.match_re):
-                found += child.ends(alert, own)
-                if not child.continues:
-                    break
+        for child in self._matching(alert):
+            found += child.ends(alert, own)
+            if not child.continues:
+                break
         return found or [own]
 
     def hiding(self, alert: AlertLabels) -> Iterator[Route]:
@@ -65,7 +64,7 @@ class Route(Struct):
 
         Alertmanager stops at the first route that matches, unless it has ``continue``.
         """
-        matching = self._matching(alert)
+        matching = list(self._matching(alert))
         for number, route in enumerate(matching, 1):
             yield from route.hiding(alert)
             if not route.continues:
@@ -80,8 +79,9 @@ class Route(Struct):
         names_ours = any(map(_RAFT_ALERT.match, self.conditions))
         return names_ours or any(each.is_for_raft(alert) for each in self._matching(alert))
 
-    def _matching(self, alert: AlertLabels) -> list[Route]:
-        return [each for each in self.routes if _selects(alert, each.matchers, each.match, each.match_re)]
+    def _matching(self, alert: AlertLabels) -> Iterator[Route]:
+        """Yield the children that match. An unreadable matcher raises only when its route is reached."""
+        return (each for each in self.routes if _selects(alert, each.matchers, each.match, each.match_re))
 
     @property
     def conditions(self) -> list[str]:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import socket
-from contextlib import suppress
 from typing import Final
 
 from aiohttp import ThreadedResolver
@@ -16,7 +15,7 @@ _PATIENCE: Final = 0.5
 
 
 class SidecarResolver(ThreadedResolver):
-    """aiohttp's own resolver, except that it returns the addresses that ``lookups`` has kept."""
+    """Asks ``lookups``, and falls back on aiohttp's own resolver if the name server is only slow."""
 
     def __init__(self, lookups: NameLookups) -> None:
         super().__init__()
@@ -26,12 +25,14 @@ class SidecarResolver(ThreadedResolver):
         self, host: str, port: int = 0, family: socket.AddressFamily = socket.AF_INET
     ) -> list[ResolveResult]:
         """Return the addresses of a name. OSError without any."""
-        # This lookup only updates ``lookups``. aiohttp's own one has no timeout, so a slow name server is
-        # enough for reports. aiohttp caches its result for 10 s.
-        with suppress(socket.gaierror):
-            await self._lookups.look_up(host, port, _PATIENCE)
-        kept = [
+        try:
+            found = await self._lookups.look_up(host, port, _PATIENCE)
+        except socket.gaierror as error:
+            if error.errno != socket.EAI_AGAIN:
+                raise
+            # aiohttp's own lookup has no timeout, so a slow name server is enough for reports.
+            return await super().resolve(host, port, family)
+        return [
             ResolveResult(hostname=host, host=address[0], port=port, family=its_family, proto=proto, flags=0)
-            for its_family, _, proto, _, address in self._lookups.kept(host, port)
+            for its_family, _, proto, _, address in found
         ]
-        return kept or await super().resolve(host, port, family)
