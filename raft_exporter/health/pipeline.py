@@ -273,7 +273,7 @@ class HealthChecks:
         return [
             problem
             for key, problem in self.ledger.resolved.items()
-            if problem.notified_at is not None and key in self.exported.series
+            if problem.alerts and key in self.exported.series
             if not problem.replaced_by and key not in self.ledger.pending_or_suspected
         ]
 
@@ -393,9 +393,9 @@ class HealthChecks:
         return _with_texts(began), _with_texts(ended)
 
     def _with_alert(self, problem: Problem) -> Problem:
-        """Return a problem with the time at which its own alert began, if it has one."""
+        """Return a problem with its own open alert, if it has one."""
         series = self.exported.series.get(problem.key)
-        return replace(problem, notified_at=series.since) if series else problem
+        return replace(problem, alerts={series.since: series.opened}) if series else problem
 
     def _is_quiet(self, state: ClusterState) -> bool:
         """Return whether no sidecar has a problem or had one lately, and the write probes show no outage."""

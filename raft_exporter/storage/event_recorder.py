@@ -105,6 +105,7 @@ class EventRecorder:
                     before_for=max(problem.resolved_at - problem.since, 0.0),
                     replaced_by=problem.replaced_by or None,
                     alerted_for=problem.alerted_for(problem.resolved_at),
+                    alerts=problem.alerts_until(problem.resolved_at),
                 )
                 for problem in ended
             ]

@@ -16,6 +16,7 @@ from msgspec import Struct
 from raft_exporter.cluster.facts import MemberEvidence
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.health.problems.problem import OpenedAlert
 
 
 class EntryKind(StrEnum):
@@ -82,6 +83,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """Whether the event says that the member's server is sealed. Such an event has the ``kind`` ``state``."""
     address: str | None = None
     """For a member whose Raft address has changed: the new address. The event has the ``kind`` ``state``."""
+    alerts: tuple[OpenedAlert, ...] = ()
+    """For a problem that has ended: each alert that it got, oldest first."""
 
 
 class EventLog:

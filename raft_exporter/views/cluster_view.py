@@ -31,7 +31,7 @@ from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.consequences import is_form, main_problem
 from raft_exporter.health.problems.folds import folds_of, repetitions
-from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import UNLISTED, Standing
@@ -280,6 +280,8 @@ class CheckView(Struct, frozen=True):
     """
     alerted_seconds: float | None = None
     """The time since the problem began to alert. Null if it has not."""
+    alerts: tuple[OpenedAlert, ...] = ()
+    """Each alert that the problem has got, oldest first."""
     fold: str = ""
     """Whether a list of problems merges this problem into the entry of another one of the same incident.
 
@@ -479,7 +481,8 @@ def _health_view(
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
-        alerted = fired.get(problem.key, problem).alerted_for(now)
+        recorded = fired.get(problem.key, problem)
+        alerted = recorded.alerted_for(now)
         return CheckView(
             check=check.name,
             severity=check.severity,
@@ -500,6 +503,7 @@ def _health_view(
             # If a problem ends and returns while its alert keeps firing, the alert is older than the problem.
             # So limit the alert's age to the problem's age.
             alerted_seconds=alerted and min(alerted, since),
+            alerts=recorded.alerts_until(now),
             fold=folds.get(problem.key, ""),
             repeats_cause=problem.key in repeated,
         )

@@ -1,6 +1,7 @@
 """Lists the alerts that the sidecars have opened in the time of an incident report.
 
-The event log says when each problem got its own alert. The sidecars can't know what was really delivered.
+The event log says when each problem got an alert, and with which labels. The sidecars can't know what was
+really delivered.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import Span
-from raft_exporter.views.periods import Period, pause_at
+from raft_exporter.views.periods import DatedAlert, Period, pause_at
 
 
 class DueAlert(NamedTuple):
@@ -30,6 +31,12 @@ class DueAlert(NamedTuple):
     at: float
     end: float
     problems: tuple[Period, ...]
+    record: DatedAlert | None = None
+    """What a sidecar has recorded of the alert. None for a suspicion, and for a sidecar of 0.10.0."""
+    is_further: bool = False
+    """Whether it follows another alert of the same problem, for a graver effect or a further voter."""
+    is_replaced: bool = False
+    """Whether such an alert follows it."""
 
     @property
     def key(self) -> Key:
@@ -52,7 +59,7 @@ def due_alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> list[DueAl
 
 
 def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueAlert]:
-    """Yield an alert for each problem that has alerted.
+    """Yield each alert of each problem.
 
     The isolation of a node counts as RaftQuorumLost if no sidecar saw a leader, because Prometheus then pages
     with that alert. RaftWritesUnknown has the same condition. A sidecar only suspects these two, so the event
@@ -66,7 +73,12 @@ def _alerts(problems: Sequence[Period], pauses: Sequence[Span]) -> Iterator[DueA
             continue
         if check is NODE_ISOLATED and is_suspicion:
             check = QUORUM_LOST
-        yield DueAlert(check, alerted, period.span[1], (period,))
+        first, *further = period.alerts or (None,)
+        alert = DueAlert(check, alerted, period.span[1], (period,), first)
+        for record in filter(None, further):
+            yield alert._replace(is_replaced=True)
+            alert = alert._replace(at=record.at, record=record, is_further=True)
+        yield alert
 
 
 def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
@@ -74,9 +86,18 @@ def _joined(alerts: Iterator[DueAlert]) -> dict[Key, list[DueAlert]]:
     found: dict[Key, list[DueAlert]] = defaultdict(list)
     for alert in sorted(alerts, key=attrgetter("at")):
         same = found[alert.key]
-        if same and alert.at <= same[-1].end + HELD:
+        if same and _continues(alert, same[-1]):
             last = same[-1]
-            same[-1] = last._replace(end=max(last.end, alert.end), problems=last.problems + alert.problems)
+            same[-1] = last._replace(
+                end=max(last.end, alert.end),
+                problems=last.problems + alert.problems,
+                is_replaced=alert.is_replaced,
+            )
         else:
             same.append(alert)
     return found
+
+
+def _continues(alert: DueAlert, last: DueAlert) -> bool:
+    has_other_labels = alert.record and last.record and alert.record.labels != last.record.labels
+    return alert.at <= last.end + HELD and not (alert.is_further or has_other_labels)

@@ -337,10 +337,16 @@ def _of_alerts(
             began, end = min(began, pause[0]), max(end, pause[1])
         kind = "test" if alert.check is TEST_ALERT else "page" if alert.pages else "ticket"
         due = f"{kind} due after {duration(alert.at - began)}"
-        yield alert.at, f"{due}: {_summary(first, until)} ({alert.check.alert})"
+        told = alert.record.alert.title if alert.record and alert.is_further else _summary(first, until)
+        yield alert.at, f"{due}: {told} ({alert.check.alert})"
         # A node's isolation gets no "solved" entry here, because its end has an entry of its own in the
         # timeline.
-        if last.is_solved and end < until and last.raised.check != NODE_ISOLATED.name:
+        if (
+            last.is_solved
+            and not alert.is_replaced
+            and end < until
+            and last.raised.check != NODE_ISOLATED.name
+        ):
             yield end, f"solved after {duration(end - began)}: {_past(last)}"
 
 

@@ -9,14 +9,28 @@ from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from operator import attrgetter, itemgetter
+from typing import NamedTuple
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.health.history.write_periods import Span
+from raft_exporter.health.problems.problem import OpenedAlert
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView
+
+
+class DatedAlert(NamedTuple):
+    """An alert of a problem, and the Unix time at which it began."""
+
+    at: float
+    alert: OpenedAlert
+
+    @property
+    def labels(self) -> tuple[tuple[str, ...], bool]:
+        """The labels that distinguish the alerts of one problem."""
+        return self.alert.missing, self.alert.worsened
 
 
 class Period(Struct, frozen=True):
@@ -36,6 +50,8 @@ class Period(Struct, frozen=True):
 
     False if it is still active, has turned into another problem, or was lost in a restart of the sidecar.
     """
+    alerts: tuple[DatedAlert, ...] = ()
+    """Each alert of the problem, oldest first. The sidecars of 0.10.0 record only ``alerted``."""
 
 
 def pause_at(pauses: Sequence[Span], at: float) -> Span | None:
@@ -61,8 +77,8 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
     A problem that has not ended lasts until ``until``. The problem's start and the start of its alert then
     come from ``checks``, the problems that are active at that time.
     """
-    ages: dict[tuple[str | None, str | None], tuple[float, float | None]] = {
-        (check.check, check.peer): (check.since_seconds, check.alerted_seconds) for check in checks
+    present: dict[tuple[str | None, str | None], CheckView] = {
+        (check.check, check.peer): check for check in checks
     }
     began: dict[tuple[str | None, str | None], Event] = {}
     for event in events:
@@ -70,19 +86,31 @@ def active(events: Sequence[Event], until: float, checks: Iterable[CheckView] = 
         if event.kind is EntryKind.CHECK_RAISED:
             began.setdefault(key, event)
         elif event.kind is EntryKind.CHECK_CLEARED and key in began:
-            period = _period(began.pop(key), event.at, event.before_for or 0.0, event.alerted_for)
+            period = _period(
+                began.pop(key), event.at, event.before_for or 0.0, event.alerted_for, event.alerts
+            )
             yield replace(period, is_solved=not event.replaced_by)
         # A restart of the sidecar ends all periods. A problem that persists is raised again afterwards.
         elif event.kind is EntryKind.STARTED:
-            yield from (_period(raised, event.at, 0.0, None) for raised in began.values())
+            yield from (_period(raised, event.at) for raised in began.values())
             began.clear()
     for key, raised in began.items():
-        yield _period(raised, until, *ages.get(key, (0.0, None)))
+        if check := present.get(key):
+            yield _period(raised, until, check.since_seconds, check.alerted_seconds, check.alerts)
+        else:
+            yield _period(raised, until)
 
 
-def _period(raised: Event, end: float, lasted: float, alerted_for: float | None) -> Period:
+def _period(
+    raised: Event,
+    end: float,
+    lasted: float = 0.0,
+    alerted_for: float | None = None,
+    alerts: Iterable[OpenedAlert] = (),
+) -> Period:
     alerted = None if alerted_for is None else max(end - alerted_for, raised.at)
-    return Period(raised, (raised.at, end), min(raised.at, end - lasted), alerted)
+    dated = _each_once(DatedAlert(max(end - each.age, raised.at), each) for each in alerts)
+    return Period(raised, (raised.at, end), min(raised.at, end - lasted), alerted, alerts=dated)
 
 
 def merged(periods: Iterable[Period]) -> list[Period]:
@@ -105,4 +133,13 @@ def _joined(first: Period, second: Period) -> Period:
         span=(min(first.span[0], second.span[0]), last.span[1]),
         alerted=min((each.alerted for each in (first, second) if each.alerted is not None), default=None),
         is_solved=last.is_solved,
+        alerts=_each_once((*first.alerts, *second.alerts)),
     )
+
+
+def _each_once(alerts: Iterable[DatedAlert]) -> tuple[DatedAlert, ...]:
+    """Return the first alert with each set of labels, oldest first. Equal labels are one alert."""
+    first: dict[object, DatedAlert] = {}
+    for each in sorted(alerts, key=attrgetter("at")):
+        first.setdefault(each.labels, each)
+    return tuple(first.values())

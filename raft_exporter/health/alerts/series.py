@@ -15,7 +15,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
-from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
 from raft_exporter.health.verdict.vote import is_most
 
 LABEL_LENGTH: Final = 200
@@ -65,6 +65,11 @@ class AlertSeries(NamedTuple):
     def is_of_lone_sidecar(self) -> bool:
         """Whether this sidecar found no working majority, and too few others reported to confirm that."""
         return self.weight.level < Witness.STARTING
+
+    @property
+    def opened(self) -> OpenedAlert:
+        """What the event log keeps of the alert."""
+        return OpenedAlert(self.problem.title, tuple(self.told.missing), self.told.worsened)
 
     def renewed(self, problem: Problem, level: Witness, now: float) -> AlertSeries:
         """Return the series with the texts of a problem that fires ``now``.

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 
 from msgspec import Struct
@@ -35,6 +35,19 @@ class WhyCantTell(Enum):
     SOURCE_LOST = auto()
     """The sidecar has lost the data source that showed a problem that is still open."""
     INTERNAL_ERROR = auto()
+
+
+class OpenedAlert(Struct, frozen=True, omit_defaults=True):
+    """An alert that the sidecars have opened for a problem. With other labels, it is another notification."""
+
+    title: str
+    """The title that the alert had when the problem got it."""
+    missing: tuple[str, ...] = ()
+    """The ids of the voters in the label ``missing``."""
+    worsened: bool = False
+    """Whether the alert has the label ``worsened``."""
+    age: float = 0.0
+    """Seconds from the start of the alert until the end of the problem, or else until now."""
 
 
 class Problem(Struct, frozen=True, kw_only=True):
@@ -110,8 +123,8 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The problem that notifies in place of this one, because this one is its consequence or milder form."""
 
     # The fields in this group are set by the ledger, which tracks each problem until it is resolved.
-    notified_at: float | None = None
-    """When the problem's own alert began. None if it has none, as when another alert covers it."""
+    alerts: Mapping[float, OpenedAlert] = {}
+    """The problem's own alerts, by the time at which each began. Empty if another alert covers it."""
     resolved_at: float = 0.0
     replaced_by: str = ""
     """For a problem that has ended without a repair: the name of the check that has taken its place."""
@@ -145,7 +158,11 @@ class Problem(Struct, frozen=True, kw_only=True):
 
     def alerted_for(self, until: float) -> float | None:
         """Return the seconds from the problem's first notification to ``until``. None if it had none."""
-        return None if self.notified_at is None else max(until - self.notified_at, 0.0)
+        return max(until - min(self.alerts), 0.0) if self.alerts else None
+
+    def alerts_until(self, until: float) -> tuple[OpenedAlert, ...]:
+        """Return the problem's alerts, oldest first, with their ages at the time ``until``."""
+        return tuple(replace(self.alerts[at], age=max(until - at, 0.0)) for at in sorted(self.alerts))
 
     @property
     def pages(self) -> bool:

@@ -122,11 +122,11 @@ class Ledger:
         empty if the sidecar can judge.
         """
         before = self.fired
-        notified = {key: problem.notified_at for key, problem in before.items() if problem.notified_at}
+        earlier = {key: problem.alerts for key, problem in before.items()}
 
         def recorded(problems: Sequence[Problem]) -> dict[Key, Problem]:
             return {
-                each.key: replace(each, notified_at=notified.get(each.key, each.notified_at))
+                each.key: replace(each, alerts={**each.alerts, **earlier.get(each.key, {})})
                 for each in problems
             }
 

@@ -30,7 +30,7 @@ def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
     assert check.title == "n2 can't reach a majority of the voters."
     assert "One of them must return." in health.suspected.text
     assert all(words in health.suspected.action for words in ("network", "power", "recovery-plan"))
-    assert sidecars["n2"].health.ledger.resolved["quorum_at_risk", ""].notified_at is not None
+    assert sidecars["n2"].health.ledger.resolved["quorum_at_risk", ""].alerts
 
 
 def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_may_work():
