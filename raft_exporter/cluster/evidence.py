@@ -604,6 +604,8 @@ class Told(Struct, frozen=True):
     """Whether the alert follows one of the same check that had a milder effect."""
     is_suspicion: bool = False
     """Whether Prometheus decides if the alert fires, so that no sidecar knows whether it was sent."""
+    diagnosis: Name = ""
+    """The fault whose first step the alert gave at its start, if other checks give the same step for it."""
 
     @property
     def key(self) -> tuple[str, str]:

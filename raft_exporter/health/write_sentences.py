@@ -68,6 +68,8 @@ def effect_by_record(usual: WriteEffect | None, writes: Writes) -> WriteEffect |
     """Return the effect to state for a problem, given its ``usual`` effect and the record of writes."""
     if usual is WriteEffect.FORWARDED_MAY_FAIL and writes.probes.fail:
         return WriteEffect.BLOCKED
+    if usual is WriteEffect.BLOCKED and writes.probes.worked:
+        return WriteEffect.MOST_FAIL
     if usual and writes.work is False:
         return _WHILE_BLOCKED.get(usual, usual)
     return WriteEffect.MAY_STOP if writes.may_stop and usual in _OUTAGES else usual

@@ -55,7 +55,9 @@ def gravity_of(check: HealthCheck, effect: str = "") -> Gravity:
 def told_as(problem: Problem) -> Told:
     """Return the row of the alert that a problem would get by itself."""
     gravity = gravity_of(problem.check, problem.effect)
-    return Told(problem.check.name, problem.peer, problem.missing_ids, gravity)
+    if diagnosis := problem.present.diagnosis:
+        gravity = min(gravity, Gravity.OUTAGE)  # healthy voters only seem lost, and can still elect a leader
+    return Told(problem.check.name, problem.peer, problem.missing_ids, gravity, diagnosis=diagnosis)
 
 
 def is_about(alert: Told, problem: Told) -> bool:

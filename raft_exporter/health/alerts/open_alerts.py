@@ -6,6 +6,7 @@ other's labels, so that Alertmanager sees one alert.
 
 - A problem that an open alert is about only renews that alert, and its text.
 - A problem that an open alert covers sends nothing. ``gravity.py`` says which alert covers which problem.
+- A page about an outage goes on with each critical problem that has the same diagnosis, and so the same step.
 - If the problem of a page has ended or moved to another member, its first step no longer helps. A problem
   that then goes on for ``NEW_STEP`` gets its own page.
 - Any other problem gets an alert: a page at once, and a ticket after ``TICKET_WAIT``.
@@ -118,6 +119,9 @@ class OpenAlerts:
             is_news = not alert or has_moved(alert.told, own) or inputs.is_graver(own, alert.told)
             if is_news and problem.notifies:
                 news.append((problem, level))
+        for key, alert in before.items():
+            if key not in renewed and (symptom := _further_symptom(alert.told, inputs)):
+                self.series[key] = alert.continued(*symptom, inputs.now)
         return news
 
     def _next_alert(self, problem: Problem, level: Witness, inputs: AlertInput) -> tuple[Told, float]:
@@ -128,6 +132,8 @@ class OpenAlerts:
         unchanged = [each for each in same if not inputs.is_graver(own, each)]
         if adopted := next((each for each in unchanged if not has_moved(each, own)), None):
             return adopted, _wait_for_details(problem)
+        if any(_has_given_step(each, own) for each in sent):
+            return own, _COVERED
         if unchanged:
             # The problem has moved to another member. The time that it has waited for a restart counts.
             return own, 0.0 if inputs.now - problem.since >= NEW_STEP else NEW_STEP
@@ -240,6 +246,22 @@ def _ticket_wait(ticket: Problem, coming: Iterable[Problem]) -> float:
 def _is_outweighed(alert: Told, others: Iterable[Told]) -> bool:
     """Return whether one of the other alerts is graver, and covers this one."""
     return any(other.gravity > alert.gravity and covers(other, alert) for other in others)
+
+
+def _has_given_step(alert: Told, problem: Told) -> bool:
+    """Return whether a page about an outage has given the first step for the fault behind a problem.
+
+    For example, n1 loses large packets. The cluster has no leader, then healthy voters seem hung so that the
+    quorum seems lost, and then only n1 is missing. The person has one thing to do, and gets one page.
+    """
+    is_sent_outage = alert.gravity >= Gravity.OUTAGE and not alert.is_suspicion
+    return is_sent_outage and bool(alert.diagnosis) and alert.diagnosis == problem.diagnosis
+
+
+def _further_symptom(alert: Told, inputs: AlertInput) -> tuple[Problem, Witness] | None:
+    """Return the most urgent critical problem whose step a page has given. None without one."""
+    pages = (found for found in inputs.problems if found[0].pages)
+    return next((found for found in pages if _has_given_step(alert, told_as(found[0]))), None)
 
 
 def _has_valid_step(series: AlertSeries) -> bool:

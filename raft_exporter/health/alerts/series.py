@@ -88,6 +88,13 @@ class AlertSeries(NamedTuple):
             was_found_here=self.was_found_here or problem.own,
         )
 
+    def continued(self, problem: Problem, level: Witness, now: float) -> AlertSeries:
+        """Return the series with the texts of another check's problem, which has the same diagnosis."""
+        first = self.problem
+        return self.renewed(
+            replace(problem, check=first.check, peer=first.peer, part_of=problem.key), level, now
+        )
+
     def ended(self) -> AlertSeries:
         """Return the series as it is exported after its problem has ended.
 

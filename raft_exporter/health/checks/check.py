@@ -261,6 +261,8 @@ class Finding(NamedTuple):
     """Sentences that replace the summary of the cause: why each member is missing, or which links fail."""
     specific_step: str = ""
     """The advice that replaces that of the cause or the check, as for members with different causes."""
+    diagnosis: str = ""
+    """The name of a fault that causes findings of several checks, and gives them all the same first step."""
 
 
 class Need(Struct, frozen=True):

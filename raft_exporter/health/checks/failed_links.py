@@ -78,7 +78,7 @@ class FailedLinks:
 
     def with_texts(self, check: HealthCheck, finding: Finding) -> Finding:
         """Return one finding with the texts of the network fault that explains it, or else unchanged."""
-        if self.lost_packets and large_packets.can_explain(self.inputs, check, finding):
+        if self.lost_packets and self.lost_packets.can_explain(self.inputs, check, finding):
             return self.lost_packets.explained(check, finding)
         if self.diagnosis.failed or finding.cause is connections.BLOCKED:
             finding = self._explained(check, finding)

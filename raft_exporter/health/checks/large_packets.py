@@ -7,13 +7,14 @@ either. So healthy servers look hung, and the usual advice would be to restart t
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.facts import probe_unanswered
 from raft_exporter.health.checks import causes, connections, leader, members, quorum
-from raft_exporter.health.checks.check import CheckInput, Finding, HealthCheck
+from raft_exporter.health.checks.check import Cause, CheckInput, Finding, HealthCheck
 
 _PAGES: Final = (quorum.QUORUM_AT_RISK, quorum.QUORUM_LOST, leader.NO_LEADER)
 _ABOUT_MEMBER: Final = (
@@ -23,7 +24,8 @@ _ABOUT_MEMBER: Final = (
 _SYMPTOMS: Final = {
     None,
     *(causes.FROZEN, causes.BY_SIGN[Sign.NO_NEW_CONNECTIONS], causes.NOT_FOLLOWING, causes.NO_ENTRIES),
-    *(leader.NO_ELECTION_OR_AUDIT, leader.PROBES_FAIL, connections.LARGE_PACKETS),
+    *(causes.MAY_LEAD, causes.RETURNING, leader.NO_ELECTION_OR_AUDIT, *leader.SYMPTOMS),
+    *(connections.PORT_OF_LEADER, connections.NOT_FORWARDED, connections.LARGE_PACKETS),
 }
 """The causes that lost packets can produce. Any other one stays, such as a sealed server."""
 
@@ -32,6 +34,7 @@ _SYMPTOMS: Final = {
 class LostPackets:
     """The texts for the findings about a host that may be losing large packets."""
 
+    host: str
     what: str
     detail: str
     step: str
@@ -40,16 +43,26 @@ class LostPackets:
         """Return the finding with these texts. One about a member keeps its cause, which shows its end."""
         cause = connections.LARGE_PACKETS if check in _PAGES else finding.cause
         return finding._replace(
-            cause=cause, specific_summary=self.what, specific_step=self.step, detail=self.detail
+            cause=cause,
+            specific_summary=self.what,
+            specific_step=self.step,
+            detail=self.detail,
+            diagnosis=connections.LARGE_PACKETS.name,
         )
 
+    def can_explain(self, inputs: CheckInput, check: HealthCheck, finding: Finding) -> bool:
+        """Return whether a finding only describes what lost packets would cause.
 
-def can_explain(inputs: CheckInput, check: HealthCheck, finding: Finding) -> bool:
-    """Return whether a finding only describes what lost packets would cause."""
-    if check.meaning.about_voters:
-        found = causes.why_lost(inputs, inputs.absent.keys() & set(finding.members))
-        return bool(found) and found.keys() <= _SYMPTOMS
-    return check in {*_PAGES, *_ABOUT_MEMBER} and finding.cause in _SYMPTOMS
+        The host itself can also seem unreachable, because the waiting probes fill the queue of its Raft port.
+        """
+
+        def is_symptom(cause: Cause | None, peers: Sequence[str]) -> bool:
+            return cause in _SYMPTOMS or (cause is causes.HOST_SILENT and [*peers] == [self.host])
+
+        if check.meaning.about_voters:
+            found = causes.why_lost(inputs, inputs.absent.keys() & set(finding.members))
+            return bool(found) and all(is_symptom(*each) for each in found.items())
+        return check in {*_PAGES, *_ABOUT_MEMBER} and is_symptom(finding.cause, [finding.peer])
 
 
 def lost_packets(inputs: CheckInput, before: LostPackets | None) -> LostPackets | None:
@@ -57,8 +70,13 @@ def lost_packets(inputs: CheckInput, before: LostPackets | None) -> LostPackets 
 
     Otherwise, the result is None. The loss of packets is not observed, so the step is a test.
 
-    The result of the last update (``before``) stays while any of those servers still seems hung. After the
-    repair, the reports return at once, but TCP can take 20 s to resend the packets of a stuck handshake.
+    The result of the last update (``before``) stays in two cases:
+
+    - The reports of its host still time out. A server may finish a handshake now and then, and the API of a
+      new leader can hang until it does.
+    - Any of those servers still seems hung. After the repair, the reports return at once, but TCP can take a
+      minute to resend the packets of a stuck handshake. The host stays the same, although the reports of a
+      healthy one may be the last to return.
     """
     limits = inputs.state.thresholds
     silent = [
@@ -68,12 +86,14 @@ def lost_packets(inputs: CheckInput, before: LostPackets | None) -> LostPackets 
         if inputs.now - max(member.answered_at, member.evidence.armed_at) >= limits.suspect_after
         if member.unconnected_for(limits, inputs.now) is None
     ]
+    host = _without_reports(inputs)
     if {_api_answers(inputs, peer) for peer in silent} - {None} != {True}:
-        return None
-    if len(silent) < 2 or (host := _without_reports(inputs)) is None:
+        return before if before and before.host == host else None
+    if len(silent) < 2 or host is None or (before and before.host != host):
         return before
     about = inputs.about(host)
     return LostPackets(
+        host,
         about.text("Several servers seem hung, and {member} may be losing large packets."),
         f"The Raft ports of {inputs.state.names_of(silent)} do not answer, and the reports between "
         f"{inputs.name(host)} and the other sidecars time out.",

@@ -225,6 +225,7 @@ def _problem(key: Key, finding: Finding, phase: Phase, since: float, raise_after
         members=finding.members if check.subject is Subject.CLUSTER else (peer,),
         specific_summary=finding.specific_summary,
         specific_step=finding.specific_step,
+        diagnosis=finding.diagnosis,
         detail=finding.detail,
         abandoned=finding.abandoned,
         own=True,

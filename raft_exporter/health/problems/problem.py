@@ -68,6 +68,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     members: Sequence[str] = ()
     specific_summary: str = ""
     specific_step: str = ""
+    diagnosis: str = ""
     detail: str = ""
     abandoned: bool = False
     latest: Problem | None = None
@@ -147,6 +148,7 @@ class Problem(Struct, frozen=True, kw_only=True):
             members=other.members,
             specific_summary=other.specific_summary,
             specific_step=other.specific_step,
+            diagnosis=other.diagnosis,
             detail=other.detail,
             latest=latest,
         )

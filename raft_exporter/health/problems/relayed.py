@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Finding, Key
-from raft_exporter.health.checks.connections import BLOCKED
+from raft_exporter.health.checks.connections import BLOCKED, LARGE_PACKETS
 from raft_exporter.health.checks.failed_links import OF_TICKETS, FailedLinks
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_UNREACHABLE
 from raft_exporter.health.history.trends import Trends
@@ -53,8 +53,11 @@ class RelayedProblems:
                 problem,
                 specific_summary=found.specific_summary,
                 specific_step=found.specific_step,
+                diagnosis=found.diagnosis,
                 detail=found.detail,
             )
+        if problem.cause is LARGE_PACKETS:
+            return replace(problem, diagnosis=LARGE_PACKETS.name)
         if complete := problem.check.detection.complete_relayed:
             found = complete(
                 Finding(peer=problem.peer, cause=problem.cause, members=problem.members), leader, trends

@@ -98,7 +98,14 @@ REPORT = Report(
         misses_leader=True,
         told=(
             Told("quorum_at_risk", missing=("n3",), gravity=2),
-            Told("leader_unresponsive", "n1", gravity=5, worsened=True, is_suspicion=True),
+            Told(
+                "leader_unresponsive",
+                "n1",
+                gravity=5,
+                worsened=True,
+                is_suspicion=True,
+                diagnosis="large_packets",
+            ),
         ),
         outage_age=12.5,
         restart_time=300.0,
@@ -225,6 +232,7 @@ BODY = {
                 "gravity": 2,
                 "worsened": False,
                 "is_suspicion": False,
+                "diagnosis": "",
             },
             {
                 "check": "leader_unresponsive",
@@ -233,6 +241,7 @@ BODY = {
                 "gravity": 5,
                 "worsened": True,
                 "is_suspicion": True,
+                "diagnosis": "large_packets",
             },
         ],
         "outage_age_seconds": 12.5,
