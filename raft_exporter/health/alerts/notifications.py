@@ -24,7 +24,7 @@ from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.connections import BLOCKED
+from raft_exporter.health.checks.connections import OF_NETWORK
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
@@ -166,8 +166,8 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
         f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
     )
     latest = problem.latest and _with_count(problem.latest, verdict)
-    # Behind failed links, the voters still run, so none of them has to return.
-    lost = 0 if problem.cause is BLOCKED else len(problem.members)
+    # Behind a fault of the network, the voters still run, so none of them has to return.
+    lost = 0 if problem.cause in OF_NETWORK else len(problem.members)
     enough = enough_of(lost, needed=quorum.quorum - quorum.voters_online)
     return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
 

@@ -35,6 +35,8 @@ class LostPackets:
     """The texts for the findings about a host that may be losing large packets."""
 
     host: str
+    since: float
+    """When the sidecar first suspected the host."""
     what: str
     detail: str
     step: str
@@ -88,12 +90,15 @@ def lost_packets(inputs: CheckInput, before: LostPackets | None) -> LostPackets 
     ]
     host = _without_reports(inputs)
     if {_api_answers(inputs, peer) for peer in silent} - {None} != {True}:
-        return before if before and before.host == host else None
+        # The API of a server that has really frozen still counts as answering for ``gone_after``.
+        is_settled = before and inputs.now - before.since > limits.gone_after and before.host == host
+        return before if is_settled else None
     if len(silent) < 2 or host is None or (before and before.host != host):
         return before
     about = inputs.about(host)
     return LostPackets(
         host,
+        before.since if before else inputs.now,
         about.text("Several servers seem hung, and {member} may be losing large packets."),
         f"The Raft ports of {inputs.state.names_of(silent)} do not answer, and the reports between "
         f"{inputs.name(host)} and the other sidecars time out.",

@@ -23,11 +23,12 @@ class LosingPackets(WatchedWithProbes):
 
     def __init__(self, hung_api=None):
         super().__init__()
+        self.blocked = dict.fromkeys(product(self.stories, ("n2", "n3")), no_handshake)
+        self.lose_reports("n2", "n3").run(9)
         self.blocked = dict.fromkeys(product(self.stories, repeat=2), no_handshake)
         self.leader, self.not_following = "", {"n1"}
-        self.lose_reports("n2", "n3").run(3)
         self.status |= {hung_api: None} if hung_api else {}
-        self.run(32)
+        self.run(26)
 
     def lose_reports(self, *others):
         self.deaf = {way for other in others for way in (("n1", other), (other, "n1"))}
@@ -62,6 +63,7 @@ def test_a_new_leader_whose_api_hangs_in_a_handshake_is_not_blamed_for_a_lost_qu
     for node in ("n2", "n3"):
         assert ("quorum_lost", "") in sidecars[node].health.ledger.fired
         assert LARGE_PACKETS in sidecars.page(node).title
+        assert "must return" not in sidecars.page(node).text
     for setup in PROMPT:
         assert sidecars.sent(setup) == ["RaftNoLeader"], setup
 
