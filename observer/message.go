@@ -41,6 +41,7 @@ type statsMessage struct {
 	Groups             int               `json:"groups"`
 	MainLoopAgeMS      *float64          `json:"main_loop_age_ms,omitempty"`
 	ApplyingMS         float64           `json:"applying_ms,omitempty"`
+	LogInMemory        bool              `json:"log_in_memory,omitempty"`
 }
 
 // sidecarMessage has the fields of all messages from the sidecar.

@@ -86,6 +86,8 @@ type Observer struct {
 	views      *views
 	events     *queue
 	pairing    pairing
+	// logInMemory is whether the node's log ends with its process.
+	logInMemory bool
 	// droppedSent is the number of dropped events that was reported to the sidecar. Only the writer uses it.
 	droppedSent uint64
 
@@ -130,7 +132,7 @@ func newObserver(r *raft.Raft, c Config, s settings) (*Observer, error) {
 	}
 	o := &Observer{
 		settings: s, raft: r, config: c, dial: dial, log: c.Logger, events: newQueue(s.queue),
-		fsm: fsm, views: newViews(r),
+		fsm: fsm, views: newViews(r), logInMemory: logInMemory(r),
 	}
 	if o.log == nil {
 		o.log = slog.New(slog.NewTextHandler(io.Discard, nil))

@@ -222,6 +222,7 @@ func (s *stream) stats() error {
 		Groups:             Sink().groups(),
 		MainLoopAgeMS:      s.mainLoopAge(),
 		ApplyingMS:         milliseconds(s.o.fsm.applying()),
+		LogInMemory:        s.o.logInMemory,
 	})
 }
 

@@ -20,12 +20,15 @@ class Program(Struct, frozen=True):
 
     ``telemetry`` is the advice on how to add the program's telemetry as a data source. The advice is empty if
     the program has no such telemetry.
+
+    ``discards_log`` is whether the program can begin with an empty log at each start, by design.
     """
 
     name: Name
     title: Name
     node: NodeConfig
     telemetry: Name = ""
+    discards_log: bool = False
 
     @property
     def names_members(self) -> bool:

@@ -49,6 +49,7 @@ programs:
 
   - name: seaweedfs
     title: SeaweedFS
+    discards_log: true # with -raftBootstrap
     telemetry: start the master with -metricsPort=9324, and add --telemetry-url http://HOST:9324/metrics
     node:
       api:

@@ -13,6 +13,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from msgspec.json import Decoder
+from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Configuration, Evidence, NodeIdentity, NodeStatus, Role, Server
@@ -160,6 +161,8 @@ class JsonAdapter(DescribedAdapter):
             own_id = own.id
         leader_id, leader_address = _leader(leader_id, leader_address, servers)
         status = _status(fields, own_id or self.situation.own_id, leader_id, leader_address)
+        if program := PROGRAMS.get(self._node.system or ""):
+            status = replace(status, log_in_memory=program.discards_log)
         if not fields.readings:
             raise NodeError("malformed", f"{_ANSWER}: expected the fields of node.api.fields, found none")
         self.hints |= {f"node.api.fields.{name}": hint for name, hint in fields.missing.items()}

@@ -84,6 +84,7 @@ class Stats(Struct, tag="stats"):
     groups: _Count = 1
     main_loop_age_ms: _Age | None = None
     applying_ms: _Age = 0.0
+    log_in_memory: bool = False
 
 
 class StreamServer(Struct):
@@ -186,6 +187,7 @@ def status(message: Stats) -> NodeStatus:
         # statistics do not show a call that hangs. Count a running call as one more pending batch.
         fsm_pending=(found.fsm_pending or 0) + 1 if message.applying_ms else found.fsm_pending,
         applying_for=message.applying_ms / 1000,
+        log_in_memory=message.log_in_memory,
     )
 
 

@@ -218,3 +218,9 @@ def test_the_advice_for_an_own_description_names_the_missing_field():
 def test_a_description_can_use_basic_authentication():
     assert headers_of("json", Secret("a:b"), basic=True) == {"Authorization": "Basic YTpi"}
     assert headers_of("json", Secret("a:b")) == {"Authorization": "Bearer a:b"}
+
+
+@pytest.mark.parametrize(("name", "discards"), [("seaweedfs", True), ("weaviate", False)])
+async def test_a_program_that_deletes_its_log_at_a_start_loses_no_data_by_that(name, discards):
+    poll = await ask(adapter_of(name), api_of(name, "healthy-leader"))
+    assert poll.status.log_in_memory is discards

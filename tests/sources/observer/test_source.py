@@ -119,6 +119,14 @@ async def test_the_main_loop_is_evidence_or_a_blind_spot(tmp_path, messages, sig
         )
 
 
+async def test_a_node_says_that_its_log_is_only_in_memory(tmp_path):
+    async with listening(tmp_path / "s") as sidecar:
+        writer = await connected(tmp_path / "s", HELLO, STATS, STATS | {"log_in_memory": True})
+        await until(lambda: len(sidecar.statuses) == 2)
+        assert [each.log_in_memory for each in sidecar.statuses] == [False, True]
+        await hang_up(writer)
+
+
 async def test_an_open_call_of_the_state_machine_is_a_pending_entry(tmp_path):
     async with listening(tmp_path / "s") as sidecar:
         stats = STATS | {"stats": {"state": "Leader", "fsm_pending": "0"}}
