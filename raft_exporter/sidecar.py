@@ -33,6 +33,7 @@ from raft_exporter.config.reloader import Reloader
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
+from raft_exporter.health.checks.node import is_emptied
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
@@ -249,6 +250,7 @@ class Sidecar:
             hints=self._node.hints,
             node_error=self._node.error,
             node_failure=self._node.failure,
+            is_emptied=is_emptied(self.state, self.health.sidecar, self._now()),
             sources=tuple(source for source, wanted in configured.items() if wanted),
             probes=config.probe.enabled,
             backing_off=self._node.backing_off,

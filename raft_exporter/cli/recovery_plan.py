@@ -13,7 +13,7 @@ from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members, why_not_one
-from raft_exporter.views.recovery import Plan, advice, plan_of
+from raft_exporter.views.recovery import Plan, advice, data_losses, plan_of, rescue
 from raft_exporter.views.terminal.problems import Paragraph, problems
 from raft_exporter.views.times import duration
 from raft_exporter.views.wording import index
@@ -23,7 +23,7 @@ from raft_exporter.views.wording import index
 @click.argument("lost", metavar="[LOST]...", nargs=-1)
 @with_choice
 def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
-    """Show how to recover a cluster that has lost its quorum.
+    """Show how to recover a cluster that has lost its quorum or its data.
 
     LOST are the ids, names or addresses of the members that are destroyed. If you name any, all others keep
     their data, even if they are stopped. If you name none, the stopped members count as lost, provided that
@@ -31,15 +31,19 @@ def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
     """
     client = sidecars.one(*lost[:1])
     view = client.cluster()
+    terminal = Terminal()
+    if losses := data_losses(view.health):
+        terminal.show(*(Paragraph(each.title or each.summary, "bold") for each in losses))
+        _show_steps(terminal, *rescue(view.node), client.system)
+        return
     if view.node.removed:
         raise ClientError(
             f"{view.health.unknown} Only a member can tell whether the cluster needs a recovery."
         )
     destroyed = [_member(view, each) for each in lost]
-    if running := [each.name for each in destroyed if runs(each)]:
+    if running := [each.name for each in destroyed if runs(each) and not each.empty]:
         raise ClientError(f"{', '.join(running)} still answers, so it is not lost; stop it first")
     plan = plan_of(view, (each.id for each in destroyed))
-    terminal = Terminal()
     found = list(problems(view.health))
     if view.quorum.voters is None:
         terminal.show(*found)
@@ -51,11 +55,14 @@ def recovery_plan(sidecars: SidecarChoice, lost: tuple[str, ...]) -> None:
     terminal.print(_table(plan))
     if found:
         terminal.show("", *found)
-    conclusion, steps = advice(plan, view.node)
+    _show_steps(terminal, *advice(plan, view.node), client.system)
+
+
+def _show_steps(terminal: Terminal, conclusion: str, steps: list[str], system: str) -> None:
     terminal.show("", conclusion, *([""] if steps else []))
     for number, step in enumerate(steps, 1):
         text, _, file = step.partition("\n\n")
-        terminal.show(Paragraph(f"{number}. {for_system(text, client.system)}"))
+        terminal.show(Paragraph(f"{number}. {for_system(text, system)}"))
         if file:
             click.echo(f"\n{file}")
 
@@ -69,12 +76,18 @@ def _member(view: ClusterView, name: str) -> MemberView:
 
 def _table(plan: Plan) -> Table:
     table = plain_table("member", "address", "state", "last contact", "term", "last entry")
-    for members, state in ((plan.survivors, "remains"), (plan.unclear, "unknown"), (plan.lost, "lost")):
+    groups = (
+        (plan.survivors, "remains"),
+        (plan.unclear, "unknown"),
+        (plan.empty, "empty"),
+        (plan.lost, "lost"),
+    )
+    for members, state in groups:
         for each in members:
             log = index(each.term), index(each.last_log_index)
             shown = (
                 "sealed" if each.sealed else "stopped" if state == "remains" and is_stopped(each) else state
             )
-            shown = "unlisted" if each.is_unlisted else shown
+            shown = "empty" if each.empty else "unlisted" if each.is_unlisted else shown
             table.add_row(each.name, each.address, shown, duration(each.silence_seconds.any), *log)
     return table

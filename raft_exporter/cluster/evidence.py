@@ -109,7 +109,7 @@ class Sign(StrEnum):
     REMOVED = "removed"
     """The member's server regards itself as removed from the cluster."""
     NOT_JOINED = "not_joined"
-    """The member's server runs, but has no data: it was never initialized, and has not joined a cluster."""
+    """The member's server runs without data, and has not joined the cluster since it lost the data."""
     UNLISTED = "unlisted"
     """The member's server has no leader, and its own Raft configuration does not list it."""
     REPLACED = "replaced"
@@ -257,7 +257,7 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     expected_voters: int | None = None
     """The server's setting ``bootstrap_expect``. None if it is unknown or not set."""
     has_no_members: bool = False
-    """The server's Raft configuration is empty: it has never been in a cluster."""
+    """The server's Raft configuration is empty: it has never been in a cluster, or has lost its data."""
     future_voters: tuple[str, ...] = ()
     """The ids of the servers that are meant to vote, even if they have not been promoted yet."""
     failed_in_gossip: tuple[str, ...] = ()

@@ -215,6 +215,8 @@ class Member:
         """When the member's own sidecar last answered "my server is sealed" instead of sending a report."""
         self.not_joined_at = NEVER
         """When the member's own sidecar last answered "my server has no data" instead of sending a report."""
+        self.emptied_at = NEVER
+        """When the sidecar on the member's host last reported a server without data, under another id."""
         self.ended_at = NEVER
         """When the member's own sidecar last saw the process gone.
 

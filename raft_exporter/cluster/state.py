@@ -447,6 +447,22 @@ class ClusterState:
         return self.configuration is not None or any(peer != own for peer in self.members)
 
     @property
+    def had_data(self) -> bool:
+        """Whether this sidecar has ever seen its node with the data of a cluster."""
+        return self.configuration is not None or self.history.had_data
+
+    def has_lost_data(self, now: float) -> bool:
+        """Return whether this node had data, and now reports an empty Raft configuration or an empty log.
+
+        A node with a leader does not count, because it gets the data again. Neither does a node that keeps
+        its log in memory, and so begins without data at each start.
+        """
+        status = self.recent_status(now)
+        if status is None or status.log_in_memory or not self.had_data or self.node.has_leader:
+            return False
+        return self.node.opinion.has_no_members or status.last_log_index == status.snapshot_index == 0
+
+    @property
     def is_member(self) -> bool | None:
         """Whether this node is in the Raft configuration of the cluster. None if that is unknown."""
         if self.was_removed:
@@ -667,8 +683,18 @@ class ClusterState:
                 member.note_port_answered()
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
-        if other.peer in self.members:
-            self.identities.add_report(other.peer, other.report, now, node_up=self.node_up(now))
+        member, report = self.members.get(other.peer), other.report
+        if member is None:
+            return
+        self.identities.add_report(other.peer, report, now, node_up=self.node_up(now))
+        # A server that stores its id with its data has a new id after it has lost that data.
+        is_new_there = report.reporter not in self.members and report.address in {"", member.server.address}
+        if (
+            is_new_there
+            and report.assessment
+            and (report.reporter, Sign.NOT_JOINED) in report.assessment.signs
+        ):
+            member.emptied_at = now
 
     def _take_names(self, report: Report) -> None:
         """Add the host names and server names from a report. A Nomad server may know only its own name."""

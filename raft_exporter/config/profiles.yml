@@ -27,6 +27,20 @@ vault: &vault
   restore: >-
     Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with vault operator raft
     snapshot restore -force. You need the unseal keys or the seal of the old cluster.
+  # The data is in vault.db, and a running server's leader can replace that file at any time.
+  rescue:
+    - >-
+      Wipe nothing. Stop the server that has the newest of your data, such as a recovered one, and copy its whole data
+      directory to a safe place. A stop loses nothing, but a leader can overwrite a running server. A snapshot through the API
+      does not save the old data.
+    - >-
+      If the servers have formed a new cluster, check that each data volume is mounted. If one is not, stop all servers, mount
+      the volumes or move the old directories back, and start the servers. They need the old unseal keys or the old seal.
+    - >-
+      If only one directory has your data, stop all other servers, and move their data to a safe place. Start that one server
+      with a raft/peers.json that lists only itself, and let the others join with empty directories. You lose the writes that
+      went to the other leader.
+    - "If no directory has your data, only a backup helps. {restore}"
   non_voter_setting: retry_join_as_non_voter from its configuration
   save_data: stop the server before the leader overwrites it, and copy its data directory
   when:
@@ -76,6 +90,17 @@ consul:
   peers_file: raft/peers.json in its data_dir
   id_file: the file node-id in its data_dir
   restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
+  stale_snapshot: consul snapshot save -stale old.snap
+  rescue: &rescue_from_memory
+    - >-
+      Restart no server: the old data may exist only in their memory. On each old server, run {stale_snapshot} with a
+      management token from before the loss. The sidecar's token does not work. Never omit -stale: the command then saves the
+      present leader's data, and can report success.
+    - Copy each server's data directory to a safe place. Its folder raft/snapshots may still have an old snapshot.
+    - >-
+      Stop each server that does not belong to this cluster. If the servers have started without their data volumes, stop them,
+      mount the volumes, and start them. Then check whether your data is back.
+    - "Otherwise, stop all servers, and keep their data. {restore} Prefer a snapshot from step 1. The old tokens then work again."
   non_voter_setting: read_replica from its configuration
   save_data: run consul snapshot save -stale with an old management token
 
@@ -95,6 +120,8 @@ nomad:
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
   restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
+  stale_snapshot: nomad operator snapshot save -stale old.snap
+  rescue: *rescue_from_memory
   non_voter_setting: non_voting_server from its configuration
   save_data: run nomad operator snapshot save -stale with an old management token
 

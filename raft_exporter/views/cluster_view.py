@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from raft_exporter import __version__
 from raft_exporter.cluster import readings
-from raft_exporter.cluster.evidence import Role, Suffrage
+from raft_exporter.cluster.evidence import Role, Sign, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.links import LinkState, observed_links
 from raft_exporter.cluster.member import age
@@ -195,6 +195,8 @@ class MemberView(Struct, frozen=True):
     """The time since the last contact, if the member is offline or this node is isolated. Else null."""
     starting: bool = False
     """Whether the server is known not to have finished starting."""
+    empty: bool = False
+    """Whether the server runs without any data, and has not joined the cluster again."""
 
     @property
     def is_not_counted(self) -> bool:
@@ -414,7 +416,7 @@ def cluster_view(
     ``now`` is the time of the sidecar's monotonic clock, and ``wall`` the same moment as a Unix time.
     """
     names, checks = dict(state.names()), health or HealthChecks()
-    verdict = checks.verdict(state, now)
+    verdict, signs = checks.verdict(state, now), checks.signs(state, now)
     mutes = {
         mute.override.peer: OverrideView(IGNORE, mute.override.reason, mute.author, mute.until - now)
         for mute in state.mutes.active(now)
@@ -423,6 +425,7 @@ def cluster_view(
         replace(
             _with_standing(member_view(state, peer, name, now, wall), state, verdict),
             muted_by=mutes.get(peer),
+            empty=(peer, Sign.NOT_JOINED) in signs,
         )
         for peer, name in sorted(names.items(), key=itemgetter(1))
     )

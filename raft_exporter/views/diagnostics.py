@@ -122,6 +122,8 @@ class DiagnosticsInput(Struct, frozen=True):
     load: WriteLoad | None = None
     product: str | None = None
     """The name to show in place of ``kind``, such as ``openbao``."""
+    is_emptied: bool = False
+    """Whether the server had data, and now runs without any."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -154,6 +156,13 @@ _RENEWALS = {
     Purpose.CA: "add a new CA to this file on all hosts, and only then issue certificates from it",
 }
 _UNTIL_FIXED = "unknown until the checks of the API pass"
+_EMPTIED = Check(
+    "API",
+    False,
+    "the server has no data, but had data before",
+    "check that its data volume is mounted, and that its data directory is the right one. Only if the data "
+    "is gone, let it join the cluster again. Do not initialize it",
+)
 
 
 def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checkup:
@@ -162,7 +171,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
     If the API fails, the checks that depend on it give no advice of their own, so that one fault gets one
     piece of advice.
     """
-    api = list(_api(state, around))
+    api = [_EMPTIED] if around.is_emptied else list(_api(state, around))
     api_fails = any(check.ok is False for check in api)
     return Checkup(
         (
@@ -243,6 +252,8 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
     elif node.id is None:
         hint = str(around.hints.get("id", "set node.id, or configure a source that reports it"))
         yield Check("node", False, f"unknown server id{kind}", hint)
+    elif state.is_member is False and around.is_emptied:
+        yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", _EMPTIED.hint)
     elif state.is_member is False:
         step = "start it if it is stopped, and let it join again" if api_fails else "let it join again"
         if around.node_failure == KNOWS_REMOVAL.name:

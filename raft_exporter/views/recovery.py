@@ -21,10 +21,13 @@ from raft_exporter.health.advice.recovery import (
     plan_recovery,
     runs,
 )
+from raft_exporter.health.checks.causes import EMPTIED
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.inputs.profile import Profile
+from raft_exporter.health.inputs.signs import CHECK_VOLUME, NO_INIT
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.runtime.text import one_line
-from raft_exporter.views.cluster_view import ClusterView, MemberView, NodeView
+from raft_exporter.views.cluster_view import CheckView, ClusterView, HealthView, MemberView, NodeView
 
 Plan: TypeAlias = RecoveryPlan[MemberView]
 
@@ -40,8 +43,12 @@ _IF_UNLISTED: Final = (
 )
 """A Vault without a leader does not report its Raft configuration, so only its log shows this fault."""
 _KEEP_OFF: Final = (
-    "Make sure that no old server can start again. If a disk has survived, use it instead of a snapshot."
+    "Make sure that no old server can start again, and move any data that is left to a safe place. If a disk "
+    "has survived, use it instead of a snapshot."
 )
+_ANNOUNCE: Final = "Run raft-exporter accept-loss --announce, so that the lost writes send no new page."
+_ACCEPT: Final = "Only if the loss was intended, or can't be undone, run raft-exporter accept-loss."
+
 _IDS_SINCE: Final = 3
 """The first version of the Raft protocol with server ids. In older ones, peers.json lists addresses."""
 
@@ -53,6 +60,18 @@ def plan_of(view: ClusterView, lost: Iterable[str] = ()) -> Plan:
         (problem.check for problem in problems), lost_or_alone=view.quorum.lost or view.health.alone
     )
     return plan_recovery(view.members, set(lost), blocked=blocked, works=bool(view.health.writes))
+
+
+def data_losses(health: HealthView) -> list[CheckView]:
+    """Return the open problems about lost data. While there is one, only :func:`rescue` is safe to follow."""
+    return [each for each in (*health.checks, *health.confirming) if each.check == DATA_LOST.name]
+
+
+def rescue(node: NodeView) -> tuple[str, list[str]]:
+    """Return the conclusion and the steps for a cluster that has lost data, like :func:`advice`."""
+    words = TemplateContext(["the servers"], profile=_profile(node))
+    steps = [*map(words.text, words.profile.rescue), _ACCEPT]
+    return "This cluster has lost data. To save what is left, and to get it back:", steps
 
 
 def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
@@ -76,10 +95,12 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
             )
             step = sealed.step(_profile(node).unseal or "Unseal {member}.")
             return _NOT_YET, [f"{step} The cluster then recovers by itself, and nothing is lost."]
-        case Remedy.START:
-            return _NOT_YET, _start_steps(plan, node)
+        case Remedy.START | Remedy.FIND_DATA:
+            steps = _start_steps if plan.remedy is Remedy.START else _find_data_steps
+            return _NOT_YET, steps(plan, node)
         case Remedy.RESTORE:
             return "No member has its data. Only a snapshot can bring this cluster back:", [
+                _ANNOUNCE,
                 _KEEP_OFF,
                 _profile(node).restore,
             ]
@@ -108,6 +129,17 @@ def _start_steps(plan: Plan, node: NodeView) -> list[str]:
     return [
         f"{start.strip()} The cluster then recovers by itself, and nothing is lost.{_old_data(node)}",
         "Only if data is destroyed, run this command again, and name each member that has lost it.",
+    ]
+
+
+def _find_data_steps(plan: Plan, node: NodeView) -> list[str]:
+    empty = TemplateContext([*map(_name, plan.empty)], profile=_profile(node))
+    return [
+        empty.text(f"{EMPTIED.summary} {CHECK_VOLUME} {NO_INIT}"),
+        empty.text(
+            "If you find the data, restart {member} with it. {after_start} Keep all data directories."
+        ),
+        one_line(f"Only if the data is gone, plan the recovery: {_command(*plan.lost, *plan.empty)}"),
     ]
 
 
@@ -146,13 +178,15 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
         first += " If one of them still has its data, run this command again, and name only the others."
     if not system.peers_file:
         keep = f"Keep {survivors} running, and copy all data directories to a safe place."
-        return [first, f"{keep} This program does not read a peers.json.", system.other_recovery]
+        return [first, f"{keep} This program does not read a peers.json.", _ANNOUNCE, system.other_recovery]
     promoted = _names(member for member in plan.voters if member.suffrage is not Suffrage.VOTER)
     promote = (
         f" No voter remains, so {promoted} must vote: remove {system.non_voter_setting}." if promoted else ""
     )
     return [
         first,
+        _save_step(plan, system),
+        _ANNOUNCE,
         f"Make sure that {lost} can't start again with the old data. Otherwise, you may get two clusters. "
         "On each host that is still up, disable the service, copy its data directory to a safe place, and "
         f"empty it. Stop the sidecars of {lost}, and remove them from the targets of Prometheus.",
@@ -163,6 +197,14 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
         "Add new servers with empty data directories, until the cluster has as many voters as before. The "
         "alerts about the lost servers end then.",
     ]
+
+
+def _save_step(plan: Plan, system: Profile) -> str:
+    """Return how to save the survivors' data before they are stopped. Some of it may be only in memory."""
+    running = _names(member for member in plan.survivors if not is_stopped(member))
+    if system.stale_snapshot and running:
+        return f"On {running}, run {system.stale_snapshot} with a management token, and keep the file."
+    return f"Copy the data directory of {_names(plan.survivors)} to a safe place."
 
 
 def _loss(plan: Plan) -> str:

@@ -20,6 +20,7 @@ class Plan:
     announced_loss: float
     stops_sidecars: bool
     unseals: bool
+    announces: bool
 
     @property
     def has_file(self):
@@ -42,6 +43,7 @@ def read_plan(output):
         announced_loss=inf if unknown_loss else int(loss or 0),
         stops_sidecars=bool(re.search(r"Stop the sidecars? of", steps)),
         unseals="unseal" in steps.lower(),
+        announces="accept-loss --announce" in " ".join(steps.split()),
     )
 
 

@@ -111,6 +111,8 @@ def _execute_plan(exam, survivors):
         if plan is None:
             raise ValueError("it prints no file")  # noqa: TRY301
         content = plan.content or _fill_in(exam, plan, asked)
+        if plan.announces:
+            exam.command(asked, "accept-loss", "--announce")
         for server in survivors:
             server.stop(patience=30)
         for server in survivors:

@@ -1,19 +1,33 @@
 """A server that has returned without its data: it has not joined, and may then be initialized by mistake."""
 
 import pytest
+from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, ServerOpinion, StatusLost
+from raft_exporter.cluster.evidence import (
+    NodeIdentity,
+    OtherReport,
+    Outcome,
+    ProbeKind,
+    ProbeResult,
+    Role,
+    ServerOpinion,
+    StatusLost,
+)
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.without_report import WITHOUT_ID, UnnamedNode
-from tests.cluster.story import N3, Story, examples, names_all, probe, refused
+from tests.cluster.story import N3, Story, examples, names_all, probe, refused, status
 from tests.health.sidecars import Sidecars
 
 VAULT = profile_of("vault", auto_unseal=False)
 EMPTY = SidecarStatus(profile=VAULT, node_failure="not_initialized", node_error="no data", host="n3")
-WORDS = "has not joined", "vault operator raft join", "Do not initialize it if the cluster exists"
+NO_INIT = "Do not initialize it if the cluster exists"
+AS_NEW = "has not joined", "vault operator raft join", NO_INIT
+VOLUME = "Check that the volume is mounted"
+WORDS = "but had data before", VOLUME, NO_INIT
 
 
 def not_joined(peer):
@@ -46,7 +60,7 @@ def page_of(story):
 
 
 @pytest.mark.parametrize("knows_its_id", [True, False])
-def test_the_page_says_to_join_it_and_not_to_initialize_it(knows_its_id):
+def test_the_page_says_to_check_its_volume_before_joining_it(knows_its_id):
     sidecars = vaults()
     if knows_its_id:
         sidecars.dead, sidecars["n3"].sidecar = {"n3"}, EMPTY
@@ -54,6 +68,8 @@ def test_the_page_says_to_join_it_and_not_to_initialize_it(knows_its_id):
         with_new_sidecars(sidecars, "n3")
     page = page_of(sidecars.run(20)["n1"])
     assert names_all(f"{page.title} {page.step}", "n3 has no data", *WORDS)
+    assert page.step.startswith(VOLUME)
+    assert "vault operator raft join" in page.step
     assert "sealed" not in page.title
 
 
@@ -65,7 +81,7 @@ def test_the_page_names_all_such_servers_and_needs_no_report_from_them():
     assert names_all(page.step, "Do not initialize them", "recovery-plan")
 
 
-def test_the_page_says_to_join_it_even_if_it_has_been_in_a_crash_loop():
+def test_the_page_says_so_even_if_it_has_been_in_a_crash_loop():
     sidecars = vaults()
     for _ in range(3):
         sidecars.dead = {"n3"}
@@ -90,14 +106,65 @@ def new_sidecar(status):
     return story
 
 
-def test_its_own_sidecar_has_the_same_words_and_names_its_host_in_the_alert():
+def test_a_new_server_is_told_to_join_and_its_sidecar_names_its_host_in_the_alert():
     story = new_sidecar(EMPTY)
     story.run(story.now + TICKET_WAIT, StatusLost(), every=1)
     (ticket,) = (series.problem for series in story.health.exported.series.values())
     assert (ticket.check.name, ticket.peer_label, ticket.name) == ("source_down", "", "n3")
-    assert names_all(f"{ticket.title} {ticket.step}", *WORDS)
-    assert names_all(story.verdict().unknown, *WORDS)
+    assert names_all(f"{ticket.title} {ticket.step}", *AS_NEW)
+    assert names_all(story.verdict().unknown, *AS_NEW)
     assert "sealed" not in story.verdict().unknown
+
+
+def test_a_new_sidecar_learns_from_the_others_that_its_server_had_data():
+    story = new_sidecar(replace(EMPTY, introduction=PresumedMember("n3", "n3")))
+    assert names_all(story.verdict().unknown, *WORDS)
+
+
+@examples(
+    "status, opinion",
+    {
+        "an empty log": ({"last_log_index": 0, "snapshot_index": 0}, ServerOpinion()),
+        "an empty configuration": ({}, ServerOpinion(has_no_members=True)),
+    },
+)
+def test_running_servers_without_data_and_without_a_leader_are_sent_to_their_volumes(status, opinion):
+    sidecars = Sidecars()
+    sidecars.leader = ""
+    for node in sidecars.stories:
+        sidecars.status[node], sidecars.evidence[node] = status, [opinion]
+    page = page_of(sidecars.run(30)["n1"])
+    assert "n1, n2 and n3 have no data, but had data before" in page.title
+    assert page.step.startswith(VOLUME)
+    assert sidecars.plan("n3", "n1", "n2").remedy is Remedy.FIND_DATA
+
+
+@examples(
+    "status, leader",
+    {
+        "it has a leader": ({"snapshot_index": 0}, "n1"),
+        "it was recovered, and has a snapshot": ({"snapshot_index": 10}, ""),
+        "its log is in memory": ({"snapshot_index": 0, "log_in_memory": True}, ""),
+    },
+)
+def test_an_empty_log_can_be_normal(status, leader):
+    sidecars = Sidecars()
+    sidecars.leader, sidecars.status["n3"] = leader, {"last_log_index": 0} | status
+    assert not any(member.empty for member in sidecars.run(5).view("n1").members)
+
+
+def test_a_server_that_has_lost_its_id_with_its_data_is_no_stranger():
+    sidecars = Sidecars()
+    sidecars.stopped, sidecars.dead, emptied = {"n3"}, {"n3"}, sidecars["n3"]
+    sidecars.block("n3", ways=("in",))
+    opinion = ServerOpinion(has_no_members=True, address=N3.address)
+    emptied.run(80, NodeIdentity("new", ""), opinion, status(Role.FOLLOWER, "", None), every=1)
+    assert "had data before" in emptied.health.findings.firing["node_removed", "new"].present.cause.summary
+    assert [each.id for each in sidecars.view("n3").members if each.empty] == ["n3"]
+    report = emptied.health.report(emptied.table, emptied.now)
+    for node in ("n1", "n2"):
+        sidecars.evidence[node].append(OtherReport("n3", report))
+    assert page_of(sidecars.run(20)["n1"]).step.startswith(VOLUME)
 
 
 @pytest.mark.parametrize("is_reported", [True, False])

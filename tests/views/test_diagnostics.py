@@ -466,3 +466,9 @@ def test_metrics_without_those_of_raft_name_the_build_and_not_statsd():
         "filter" in found[name].hint and "build" in found[name].hint for name in ("telemetry", "can't see")
     )
     assert not any("statsd" in each.hint for each in found.values())
+
+
+def test_a_server_that_has_lost_its_data_is_sent_to_its_volume():
+    facts = {"sources": ("node",), "node_error": "join it"}
+    assert checks(table(), **facts)["API"].hint == "join it"
+    assert checks(table(), **facts, is_emptied=True)["API"].hint.startswith("check that its data volume")

@@ -22,7 +22,7 @@ def unclear(peer, reason=Reason.ISOLATED):
 
 
 def file_of(found):
-    return json.loads(steps(found)[4].partition("\n\n")[2])
+    return json.loads(steps(found)[6].partition("\n\n")[2])
 
 
 def test_the_file_has_the_members_that_answer():
@@ -37,29 +37,29 @@ def test_the_file_has_the_members_that_answer():
 
 def test_entries_that_only_lost_members_had_are_named():
     kept = replace(member("n1"), last_log_index=90)
-    assert "had up to 7 entries more than n1." in steps(view(kept, lost("n2", 97), lost("n3", 80)))[2]
+    assert "had up to 7 entries more than n1." in steps(view(kept, lost("n2", 97), lost("n3", 80)))[4]
 
 
 def test_entries_that_only_a_non_voter_has_are_a_loss_too():
     kept, reader = replace(member("n1"), last_log_index=90), replace(READER, last_log_index=95)
-    assert "up to 5 entries" in steps(view(kept, reader, lost("n2", 90), lost("n3", 90)))[2]
+    assert "up to 5 entries" in steps(view(kept, reader, lost("n2", 90), lost("n3", 90)))[4]
 
 
 def test_an_unknown_log_is_not_complete():
     kept = replace(member("n1"), last_log_index=None)
-    assert "can't compare the logs" in steps(view(kept, lost("n2"), lost("n3")))[2]
+    assert "can't compare the logs" in steps(view(kept, lost("n2"), lost("n3")))[4]
 
 
 def test_a_file_always_has_a_voter():
     found = view(READER, lost("n1"), lost("n2"), lost("n3"), system="nomad")
     assert file_of(found) == [{"id": "n4", "address": "10.0.0.1:7000", "non_voter": False}]
-    assert "n4 must vote: remove non_voting_server" in steps(found)[3]
+    assert "n4 must vote: remove non_voting_server" in steps(found)[5]
 
 
 @pytest.mark.parametrize(("system", "file"), [("consul", "file node-id"), ("nomad", "file server/node-id")])
 def test_an_address_is_no_id_in_consul_and_nomad(system, file):
     kept = member("10.0.0.1:7000")
-    step = steps(view(kept, lost("n2"), lost("n3"), system=system))[4]
+    step = steps(view(kept, lost("n2"), lost("n3"), system=system))[6]
     assert file in step
     assert step.endswith(":\n\n- 10.0.0.1:7000, voter\n")
     assert "{" not in step
@@ -82,7 +82,7 @@ def test_the_old_protocol_has_a_list_of_addresses():
 )
 def test_the_path_is_the_one_that_the_server_reports(directory, path):
     found = view(member("n1"), lost("n2"), lost("n3"), system="nomad")
-    assert path in steps(replace(found, node=replace(found.node, server_dir=directory)))[4]
+    assert path in steps(replace(found, node=replace(found.node, server_dir=directory)))[6]
 
 
 def test_a_sealed_server_is_not_lost(requests_mock):
@@ -147,7 +147,7 @@ def test_the_command_prints_the_members_and_the_steps(requests_mock):
     result = command(requests_mock, view(member("n1"), lost("n2"), lost("n3")))
     assert result.exit_code == 0, result.output
     assert "n1      10.0.0.1:7000  remains" in result.stdout
-    assert "\n7. Add new servers" in result.stdout
+    assert "\n9. Add new servers" in result.stdout
 
 
 def test_a_cluster_with_a_quorum_needs_no_recovery(requests_mock):
@@ -212,8 +212,8 @@ def test_a_sidecar_that_does_not_know_the_members_has_no_plan(requests_mock):
 @pytest.mark.parametrize("own", [member("n1"), lost("n1")], ids=["running", "stopped"])
 def test_a_stopped_member_that_is_not_named_keeps_its_data(own):
     plan = steps(view(own, lost("n2"), lost("n3"), unclear("n4"), lost("n5")), "n3", "n4", "n5")
-    assert [entry["id"] for entry in json.loads(plan[4].partition("\n\n")[2])] == ["n1", "n2"]
-    assert "n2" not in plan[1]
+    assert [entry["id"] for entry in json.loads(plan[6].partition("\n\n")[2])] == ["n1", "n2"]
+    assert "n2" not in plan[3]
 
 
 @pytest.mark.parametrize(
@@ -232,4 +232,78 @@ def test_the_plan_with_stopped_members(requests_mock, members, named, text):
 
 def test_the_step_names_the_owner_of_the_file():
     found = view(member("n1"), lost("n2"), lost("n3"), system="vault")
-    assert "the user vault" in steps(replace(found, node=replace(found.node, data_owner="vault")))[4]
+    assert "the user vault" in steps(replace(found, node=replace(found.node, data_owner="vault")))[6]
+
+
+def empty(peer):
+    return replace(member(peer, State.OFFLINE, Reason.REFUSED), empty=True, process_runs=True)
+
+
+@pytest.mark.parametrize("named", [(), ("n1", "n2")])
+def test_hosts_without_their_volumes_are_sent_to_the_volumes(requests_mock, named):
+    found = view(empty("n1"), empty("n2"), empty("n3"), system="vault")
+    output = " ".join(command(requests_mock, found, *named).stdout.split())
+    assert "no data, but had data before. Check that the volume is mounted" in output
+    assert output.endswith("raft-exporter recovery-plan n1 n2 n3")
+    assert "peers.json" not in output
+    assert "snapshot restore" in steps(found, "n1", "n2", "n3")[-1]
+
+
+def test_stopped_servers_are_not_given_up_for_an_empty_one():
+    found = view(lost("n1"), lost("n2"), empty("n3"))
+    assert steps(found)[0].startswith("Start n1 and n2 with the old data.")
+    assert steps(found, "n1", "n2")[0].startswith("n3 has no data")
+
+
+def test_an_empty_server_is_not_in_the_file():
+    found = view(member("n1"), empty("n2"), empty("n3"))
+    assert [each["id"] for each in json.loads(steps(found, "n2", "n3")[6].partition("\n\n")[2])] == ["n1"]
+
+
+@pytest.mark.parametrize(
+    ("system", "save"),
+    [
+        ("consul", "On n1, run consul snapshot save -stale"),
+        ("nomad", "On n1, run nomad operator snapshot save -stale"),
+        ("vault", "Copy the data directory of n1"),
+        ("weaviate", "Keep n1 running, and copy all data directories"),
+    ],
+)
+def test_a_recovery_first_saves_the_data_and_announces_the_loss(system, save):
+    _, first, second, *_ = steps(view(member("n1"), lost("n2"), lost("n3"), system=system))
+    assert first.startswith(save)
+    assert "accept-loss --announce" in second
+
+
+def test_a_stopped_survivor_can_take_no_snapshot():
+    found = view(lost("n1"), lost("n2"), lost("n3"), system="consul")
+    assert steps(found, "n2", "n3")[1].startswith("Copy the data directory of n1")
+    assert "accept-loss --announce" in steps(found, "n1", "n2", "n3")[0]
+
+
+@pytest.mark.parametrize("situation", ["works", "removed", "no members"])
+@pytest.mark.parametrize(
+    ("system", "words"),
+    [
+        ("consul", "run consul snapshot save -stale"),
+        ("nomad", "run nomad operator snapshot save -stale"),
+        ("vault", "1. Wipe nothing. Stop the server"),
+        (None, "Copy the data directory of each server"),
+    ],
+)
+def test_after_a_loss_of_data_the_plan_is_the_rescue(requests_mock, system, words, situation):
+    found = view(member("n1"), member("n2"), member("n3"), system=system)
+    problem = replace(offline_check("n4"), check="data_lost", title="n4 leads with other data.")
+    found = replace(
+        found,
+        health=HealthView("critical", (offline_check("n2"), problem), writes=True),
+        node=replace(found.node, removed=situation == "removed"),
+        quorum=replace(found.quorum, voters=None if situation == "no members" else 3),
+    )
+    result = command(requests_mock, found)
+    output = " ".join(result.stdout.split())
+    assert result.exit_code == 0
+    assert output.startswith("n4 leads with other data.")
+    assert output.endswith("run raft-exporter accept-loss.")
+    assert words in output
+    assert not any(each in output for each in ("needs no recovery", "n2", "{"))

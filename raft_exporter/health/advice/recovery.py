@@ -4,6 +4,7 @@
 names the least drastic remedy that restores the quorum.
 
 The operator names the members that are lost for good. A stopped member that is not named still has its data.
+A member that runs without data is never a survivor.
 """
 
 from __future__ import annotations
@@ -46,6 +47,8 @@ class PlannedMember(Protocol):
     @property
     def sealed(self) -> bool: ...  # noqa: D102
     @property
+    def empty(self) -> bool: ...  # noqa: D102
+    @property
     def is_unlisted(self) -> bool: ...  # noqa: D102
     @property
     def process_runs(self) -> bool | None: ...  # noqa: D102
@@ -64,6 +67,8 @@ class Remedy(Enum):
     """Enough voters run, but some of them must be unsealed."""
     START = auto()
     """Starting the stopped voters restores the quorum."""
+    FIND_DATA = auto()
+    """First look for the data of the members that run without any. Their volumes may only not be mounted."""
     RESTORE = auto()
     """No member has its data, so only a snapshot helps."""
     CLARIFY = auto()
@@ -85,6 +90,8 @@ class RecoveryPlan(Generic[_M]):
     survivors: tuple[_M, ...]
     """The members that have their data: running, sealed or stopped."""
     lost: tuple[_M, ...]
+    empty: tuple[_M, ...]
+    """The members that run without data, unless the operator has named them as lost."""
     unclear: tuple[_M, ...]
     """The members whose fate is unknown: the sidecar can't tell whether they run or are stopped.
 
@@ -112,19 +119,21 @@ def plan_recovery(
     """
     present = [member for member in members if not member.removed]
     gone = [member for member in present if member.id in lost] or _lost_by_default(present)
-    unclear = [member for member in present if member not in gone and _is_unclear(member)]
-    survivors = [member for member in present if member not in gone and member not in unclear]
+    others = [member for member in present if member not in gone]
+    empty = [member for member in others if member.empty]
+    unclear = [member for member in others if not member.empty and _is_unclear(member)]
+    survivors = [member for member in others if member not in (*empty, *unclear)]
     remaining = _voters(survivors)
     needed = majority(len(_voters(present)))
     voters = remaining or survivors
-    remedy = (
-        Remedy.NOTHING if works else _remedy(survivors, needed, blocked=blocked, any_unclear=bool(unclear))
-    )
+    doubt = Remedy.FIND_DATA if empty else Remedy.CLARIFY if unclear else None
+    remedy = Remedy.NOTHING if works else _remedy(survivors, needed, doubt, blocked=blocked)
     kept, newest = _last_entry(voters), _last_entry(member for member in present if member not in voters)
     return RecoveryPlan(
         remedy=remedy,
         survivors=tuple(survivors),
         lost=tuple(gone),
+        empty=tuple(empty),
         unclear=tuple(unclear),
         voters=tuple(voters),
         missing_voters=max(needed - len(_able_to_vote(survivors)), 0),
@@ -145,9 +154,9 @@ def _lost_by_default(members: Sequence[_M]) -> list[_M]:
 
     If some members run, and all others are known to be stopped, the stopped ones count as lost. In any other
     case, the result is empty. For example, n1 is stopped, and the hosts of n2 and n3 do not answer. Then n1
-    may be the only member that still has its data.
+    may be the only member that still has its data. The same holds if n2 and n3 run without data.
     """
-    is_clear = any(map(_remains, members)) and not any(map(_is_unclear, members))
+    is_clear = any(map(_remains, members)) and not any(each.empty or _is_unclear(each) for each in members)
     return list(filter(is_stopped, members)) if is_clear else []
 
 
@@ -155,23 +164,28 @@ def _is_unclear(member: PlannedMember) -> bool:
     return not (_remains(member) or is_stopped(member))
 
 
-def _remedy(survivors: Sequence[PlannedMember], needed: int, *, blocked: bool, any_unclear: bool) -> Remedy:
-    """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters."""
+def _remedy(
+    survivors: Sequence[PlannedMember], needed: int, doubt: Remedy | None, *, blocked: bool
+) -> Remedy:
+    """Return the least drastic remedy that gives the cluster the ``needed`` number of working voters.
+
+    ``doubt`` is what must be found out before a remedy that can lose writes.
+    """
     voters = _able_to_vote(survivors)
     running = [voter for voter in voters if not is_stopped(voter)]
     if sum(not voter.sealed for voter in running) >= needed:
         return Remedy.REPAIR if blocked or any(map(hangs, voters)) else Remedy.NOTHING
     if len(voters) >= needed:
         return Remedy.UNSEAL if len(running) >= needed else Remedy.START
-    if any_unclear:
-        return Remedy.CLARIFY
+    if doubt:
+        return doubt
     if not survivors:
         return Remedy.RESTORE
     return Remedy.REPAIR_SURVIVORS if any(map(hangs, _voters(survivors) or survivors)) else Remedy.RECOVER
 
 
 def runs(member: PlannedMember) -> bool:
-    """Return whether a member's process answers or hangs. Such a member exists, and so is not lost."""
+    """Return whether a member's process answers or hangs. Such a member is not lost, unless it is empty."""
     return _remains(member) or (member.reason is Reason.BAD_ANSWER and member.process_runs is not False)
 
 

@@ -28,7 +28,7 @@ from raft_exporter.health.checks.connections import OF_NETWORK
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
-from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED, TEST_ALERT
+from raft_exporter.health.checks.node import NODE_ISOLATED, SOURCE_DOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import (
     QUORUM_AT_RISK,
     QUORUM_LOST,
@@ -306,12 +306,12 @@ def _as_suspicion(problem: Problem, state: ClusterState, summary: str, detail: s
 
 
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
-    """Return the host name of a server that has never joined, and so has neither an id nor a name.
+    """Return the host name of a server that has no data, and so has neither an id nor a name.
 
     Without the host name, the alerts about several such servers would have the same labels, and only one
     would be sent.
     """
-    return sidecar.host if problem.cause is NOT_INITIALIZED else ""
+    return sidecar.host if problem.check is SOURCE_DOWN and sidecar.has_not_joined else ""
 
 
 def _also_missing(problem: Problem, state: ClusterState) -> str:

@@ -17,10 +17,16 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.alerts.effect import Effect, effect_of
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.remote import CANT_JUDGE, reaches_only_api
-from raft_exporter.health.checks.causes import MAY_LEAD, NOT_JOINED, SEALED
+from raft_exporter.health.checks.causes import MAY_LEAD, SEALED
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
-from raft_exporter.health.checks.node import KNOWS_REMOVAL, NODE_ISOLATED, STATE_UNKNOWN, TEST_ALERT
+from raft_exporter.health.checks.node import (
+    KNOWS_REMOVAL,
+    NODE_ISOLATED,
+    STATE_UNKNOWN,
+    TEST_ALERT,
+    why_not_initialized,
+)
 from raft_exporter.health.checks.quorum import STILL_COMMITS
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -180,7 +186,7 @@ def _doubts_about_writes(
         if problem.check.affects_writes or problem.cause is MAY_LEAD
     )
     if verdict.quorum is None:
-        yield _unknown_members(state, sidecar, notices)
+        yield _unknown_members(state, sidecar, notices, now)
     if verdict.alone and verdict.writes.refutes_lost_quorum:
         yield Doubt(f"{STILL_COMMITS.summary} {STILL_COMMITS.step}")
     if verdict.alone:
@@ -217,7 +223,7 @@ def _removed(state: ClusterState, sidecar: SidecarStatus) -> Doubt:
     return Doubt(f"{REMOVED} If that confirms it: {about.step(KNOWS_REMOVAL.step)}")
 
 
-def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices) -> Doubt:
+def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notices, now: float) -> Doubt:
     """Return why the status is unknown at a sidecar that does not know the members of its cluster.
 
     One reason is a sealed server. There are two texts for it:
@@ -228,7 +234,8 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
     if sidecar.has_not_joined:
-        return Doubt(about.text(f"{NOT_JOINED.summary} {NOT_JOINED.step}"))
+        cause = why_not_initialized(state, sidecar, now)
+        return Doubt(about.text(f"{cause.summary} {cause.step}"))
     if sidecar.node_failure == KNOWS_REMOVAL.name:
         return Doubt(about.text(f"{KNOWS_REMOVAL.summary} {KNOWS_REMOVAL.step} {_ASK_OTHERS}"))
     if sidecar.is_sealed:

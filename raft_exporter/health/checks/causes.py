@@ -9,12 +9,14 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import MEANINGS, Failure, signs_of
+from raft_exporter.health.inputs.signs import CHECK_VOLUME, MEANINGS, NO_INIT, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.cause_signs import without_name_server
@@ -55,6 +57,9 @@ FROZEN: Final = Cause(
     "frozen",
     f"Run raft-exporter doctor on {{member}}, and check {_HANG}. Then restart {{it}} {IF_SAFE}.",
     "{member} {is} hung.",
+)
+FROZEN_WITHOUT_LEADER: Final = replace(
+    FROZEN, step=FROZEN.step.replace("Then restart", "Then copy the data, and restart")
 )
 STARTING: Final = Cause(
     "starting",
@@ -106,7 +111,14 @@ OTHER_CLUSTER: Final = Cause(
     "A server of another cluster answers in place of {member}.",
 )
 BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row in MEANINGS.items()}
-NOT_JOINED: Final = BY_SIGN[Sign.NOT_JOINED]
+EMPTIED: Final = BY_SIGN[Sign.NOT_JOINED]
+"""The cause for a server that runs without data, although it had some, as each member had."""
+EMPTIED_WITHOUT_LEADER: Final = Cause(
+    EMPTIED.name,
+    f"{CHECK_VOLUME} After a fix, restart {{it}}. {NO_INIT} If the data is gone, run raft-exporter "
+    "recovery-plan.",
+    EMPTIED.summary,
+)
 REMOVED: Final = BY_SIGN[Sign.REMOVED]
 UNLISTED: Final = BY_SIGN[Sign.UNLISTED]
 UNRESOLVED: Final = BY_SIGN[Sign.UNRESOLVED]
@@ -222,6 +234,14 @@ _BY_REASON: Final = {
 }
 
 
+def with_copy_first(cause: Cause) -> Cause:
+    """Return a cause whose step restarts a server, for a cluster without a leader.
+
+    A server that then fails to read its data can't get it from the others.
+    """
+    return replace(cause, step=f"{cause.step} Before a restart, copy the data directory.")
+
+
 def of_failure(failure: Failure) -> tuple[Cause, ...]:
     """Return the directly observed causes of one kind of failure, such as an invalid certificate.
 
@@ -285,6 +305,8 @@ def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
         return RETURNING
     if (peer, Sign.REMOVED) in inputs.signs:
         return REMOVED  # such a server also calls itself sealed, but no key unseals it
+    if (peer, Sign.NOT_JOINED) in inputs.signs:
+        return EMPTIED  # such a server may answer with a new id, but is no stranger
     if state.is_sealed(peer, inputs.now):
         return SEALED
     if new_address(inputs, peer):

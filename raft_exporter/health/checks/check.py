@@ -156,7 +156,7 @@ class CheckInput:
     def is_never_initialized(self) -> bool:
         """Whether the server says that it is new, and this sidecar has never known it as a member."""
         state = self.state
-        if state.configuration is not None or len(state.members.remembered) > 1:
+        if state.had_data or len(state.members.remembered) > 1:
             return False
         has_empty_log = self.status is not None and self.status.log_index == 0 and not state.knows_members
         return has_empty_log or state.node.opinion.has_no_members or self.sidecar.has_not_joined

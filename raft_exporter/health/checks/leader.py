@@ -96,6 +96,10 @@ PREVENT_ELECTIONS: Final = (
     causes.NO_POD,
 )
 """The observed causes that can keep the voters from electing a leader, such as an expired certificate."""
+_OF_STORAGE: Final = {
+    Sign.NOT_JOINED: causes.EMPTIED_WITHOUT_LEADER,
+    Sign.DISK_WAS_FULL: causes.with_copy_first(causes.DISK_WAS_FULL),
+}
 
 
 def _no_leader(inputs: CheckInput) -> Iterator[Finding]:
@@ -139,8 +143,9 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
     # If entries are committed, Raft has elected a leader, even though the node names none. A late packet of
     # the old leader can cause one commit, so the proof needs two. Test the time of the earlier one.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
-    if freed := [peer for peer in inputs.voters if (peer, Sign.DISK_WAS_FULL) in inputs.signs]:
-        return Finding(cause=causes.DISK_WAS_FULL, members=freed)
+    for sign, cause in _OF_STORAGE.items():
+        if voters := [peer for peer in inputs.voters if (peer, sign) in inputs.signs]:
+            return Finding(cause=cause, members=voters)
     if at_loopback := sorted(state.identities.at_loopback):
         return Finding(cause=_AT_LOOPBACK, members=at_loopback)
     if has_seal and commits and state.reports.leader(state.thresholds, inputs.now) is None:
@@ -189,7 +194,7 @@ NO_LEADER: Final = HealthCheck(
         causes.CRASHES,
         SHORT_LIVED,
         RECURRING,
-        causes.DISK_WAS_FULL,
+        *_OF_STORAGE.values(),
         *connections.OF_NETWORK,
         connections.VOTERS_UNREACHABLE,
     ),

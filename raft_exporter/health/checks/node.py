@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes, snapshots
 from raft_exporter.health.checks.certificates import EXPIRED_CLIENT_CERTIFICATE
@@ -33,8 +34,8 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
 from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.inputs.durations import expiry
-from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
-from raft_exporter.health.inputs.signs import Failure, signs_of
+from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE, SidecarStatus
+from raft_exporter.health.inputs.signs import NO_INIT, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.standing import Absence, Standing
 
@@ -111,7 +112,9 @@ def _has_wrong_configuration(inputs: CheckInput) -> bool:
 
 def _node_removed(inputs: CheckInput) -> Iterator[Finding]:
     opinion = inputs.state.node.opinion
-    if inputs.status and opinion.has_no_members:
+    if inputs.voter_input.emptied:
+        yield Finding(cause=causes.EMPTIED)
+    elif inputs.status and opinion.has_no_members:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
         yield Finding(cause=_NOT_FORMED, detail=expects)
     elif inputs.status and inputs.state.is_member is False:
@@ -131,7 +134,7 @@ NODE_REMOVED: Final = HealthCheck(
     condition=_node_removed,
     subject=Subject.NODE,
     show_pending=True,
-    causes=(_NOT_FORMED, _UNLISTED),
+    causes=(_NOT_FORMED, _UNLISTED, causes.EMPTIED),
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(
@@ -303,15 +306,33 @@ KNOWS_REMOVAL: Final = Cause(
     "If it should be a member, empty the directory, {rejoin}.",
     "{member} was removed from the cluster.",
 )
-NOT_INITIALIZED: Final = replace(causes.NOT_JOINED, name="not_initialized")
+_NOT_INITIALIZED: Final = Cause(
+    "not_initialized",
+    f"{{join}} {NO_INIT} If joining fails, run raft-exporter doctor there.",
+    "{member} {has} no data, and {has} not joined the cluster.",
+)
 _API_FAILURES: Final = {
     "sealed": causes.SEALED,
     "removed": KNOWS_REMOVAL,
-    "not_initialized": NOT_INITIALIZED,
     "tls": Cause(
         "tls", "On {member}, check the API certificate, and the files in the sidecar's node.api.tls."
     ),
 }
+
+
+def is_emptied(state: ClusterState, sidecar: SidecarStatus, now: float) -> bool:
+    """Return whether this node had data, and now runs without any.
+
+    A sidecar without a database has no memory of the data, but the others may expect a member on its host.
+    """
+    if sidecar.has_not_joined:
+        return state.had_data or bool(sidecar.introduction.id)
+    return state.has_lost_data(now)
+
+
+def why_not_initialized(state: ClusterState, sidecar: SidecarStatus, now: float) -> Cause:
+    """Return the cause for this node, which answers that it has no data: it has lost its data, or is new."""
+    return causes.EMPTIED if is_emptied(state, sidecar, now) else _NOT_INITIALIZED
 
 
 _BAD_CERTIFICATES: Final[dict[Sign | None, Cause]] = {
@@ -389,6 +410,8 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
     elif inputs.sidecar.name_server_fails and not inputs.state.isolated:
         # A host that is cut off reaches no name server either, and has an alert of its own.
         yield Finding(cause=_NAME_SERVER, raise_after=_NAME_SERVER_AFTER)
+    elif down and inputs.sidecar.has_not_joined:
+        yield Finding(cause=why_not_initialized(inputs.state, inputs.sidecar, inputs.now))
     elif down:
         cause = _API_FAILURES.get(inputs.sidecar.node_failure)
         why = f" ({inputs.sidecar.node_error})" if inputs.sidecar.node_error else ""
@@ -409,6 +432,7 @@ SOURCE_DOWN: Final = HealthCheck(
     subject=Subject.NODE,
     causes=(
         *_API_FAILURES.values(),
+        *(_NOT_INITIALIZED, causes.EMPTIED),
         *_BAD_CERTIFICATES.values(),
         *_REJECTED_BY_SERVERS.values(),
         EXPIRED_CLIENT_CERTIFICATE,
@@ -432,7 +456,11 @@ def _may_lack_tokens(inputs: CheckInput) -> bool:
     another cluster. Those faults have alerts of their own.
     """
     own, log = inputs.state.node.id or "", inputs.trends.log
-    if inputs.state.identities.is_outsider or inputs.sidecar.introduction.is_down:
+    if (
+        inputs.state.identities.is_outsider
+        or inputs.sidecar.introduction.is_down
+        or inputs.voter_input.emptied
+    ):
         return True
     if log.is_catching_up(own) or (log.behind.get(own) or 0.0) > CAUGHT_UP:
         return True

@@ -33,7 +33,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import NO_INIT, Failure
+from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 from raft_exporter.health.write_sentences import WriteEffect
@@ -93,10 +93,13 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
 _NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
 _PLAN: Final = "Run raft-exporter recovery-plan on another server."
 _INSTEAD: Final = {
-    causes.MAY_LEAD: causes.FROZEN,
+    causes.MAY_LEAD: causes.FROZEN_WITHOUT_LEADER,
+    causes.FROZEN: causes.FROZEN_WITHOUT_LEADER,
+    causes.FULL_DISK: causes.with_copy_first(causes.FULL_DISK),
+    causes.DISK_WAS_FULL: causes.with_copy_first(causes.DISK_WAS_FULL),
     causes.MOVED: replace(causes.MOVED, step=causes.OLD_ADDRESS),
     causes.REMOVED: replace(causes.REMOVED, step=_PLAN),
-    causes.NOT_JOINED: replace(causes.NOT_JOINED, step=f"{NO_INIT} Joining needs a leader. {_PLAN}"),
+    causes.EMPTIED: causes.EMPTIED_WITHOUT_LEADER,
 }
 """Replacements for the causes whose usual texts are wrong while the quorum is lost.
 
@@ -120,13 +123,13 @@ _WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
 }
 """For each cause of a missing voter, its variant with the advice that fits ``quorum_lost``."""
 SHORT_STEPS: Final[dict[Cause | None, str]] = {
+    causes.EMPTIED: "Check that the volume is mounted on {member}, and do not initialize {it}.",
     causes.SEALED: "{unseal}",
     causes.REFUSED: "Check the service on {member}. {start_if_down}",
     causes.STARTING: "Do not restart {member}.",
     causes.STOPPED_AFTER_STALL: "Repair the disk of {member}. {start_if_down}",
     causes.HOST_SILENT: "Check power and network of {member}.",
     causes.NO_POD: "Find out why Kubernetes does not run {member}.",
-    causes.NOT_JOINED: "Do not initialize {member}: join {it} when there is a leader.",
     causes.UNLISTED: "Check the node id of {member}, and any peers.json that {they} started with.",
 }
 """Short advice for each cause, to be joined into one text if the lost voters have different causes."""

@@ -46,11 +46,6 @@ ALL_SEALED: Final = Cause(
     f"to see why. {causes.KEEP_DATA}",
     "{member} is sealed, and all other servers may be sealed too.",
 )
-_NOT_JOINED: Final = Cause(
-    causes.NOT_JOINED.name,
-    f"Run raft-exporter health on the other servers. If they have a leader: {causes.NOT_JOINED.step}",
-    causes.NOT_JOINED.summary,
-)
 _TOKEN_REFUSED: Final = Cause(
     "token_refused",
     "Try a write. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or "
@@ -191,8 +186,8 @@ def _why_blind(inputs: CheckInput) -> Finding:
     sidecar = inputs.sidecar
     if sidecar.node_failure == "sealed":
         return Finding(cause=ALL_SEALED)
-    if sidecar.has_not_joined:
-        return Finding(cause=_NOT_JOINED)
+    if sidecar.has_not_joined or inputs.voter_input.emptied:
+        return Finding(cause=causes.EMPTIED_WITHOUT_LEADER)
     if expired := sidecar.expired_api_file:
         return Finding(cause=_CERTIFICATE_EXPIRED, detail=expired.when(sidecar.unix_time))
     if sidecar.api_sign is Sign.OTHER_CA:
@@ -234,7 +229,8 @@ WRITES_UNKNOWN: Final = HealthCheck(
     "server log.",
     condition=_writes_unknown,
     causes=(
-        *(ALL_SEALED, _NOT_JOINED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
+        causes.EMPTIED_WITHOUT_LEADER,
+        *(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
         *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, _LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
     ),
     meaning=CheckMeaning(doubts_writes=True),

@@ -76,6 +76,15 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to get the data back if no member has it."""
     save_data: str = "copy the data directory"
     """How to save the old data after a loss. It completes the sentence "On each such server, ..."."""
+    stale_snapshot: str = ""
+    """The command that saves a server's own data without a leader. Empty if only a copy of its files does."""
+    rescue: tuple[str, ...] = (
+        "Restart no server, and wipe nothing. Copy the data directory of each server to a safe place.",
+        "Check on each server that the data volume is mounted, and that the data directory is the right one. "
+        "Stop any server that does not belong to this cluster. Then check whether your data is back.",
+        "Otherwise, use the copy that has your data, or a backup. {restore}",
+    )
+    """The steps that save the old data and bring it back, after the cluster has lost committed writes."""
     id_file: str = ""
     """The file in which a server stores its id.
 

@@ -15,6 +15,8 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.templates import IF_SAFE
 
 NO_INIT: Final = "Do not initialize {it} if the cluster exists: that starts a second one."
+CHECK_VOLUME: Final = "Check that the volume is mounted on {member}, and that the data directory is correct."
+"""The first step for a server that has lost its data. That data often still exists."""
 
 
 class Failure(Enum):
@@ -55,8 +57,8 @@ MEANINGS: Final = {
     ),
     Sign.NOT_JOINED: Meaning(
         failure=Failure.MEMBERSHIP,
-        summary="{member} {has} no data, and {has} not joined the cluster.",
-        step=f"{{join}} {NO_INIT} If joining fails, run raft-exporter doctor there.",
+        summary="{member} {has} no data, but had data before.",
+        step=f"{CHECK_VOLUME} After a fix, restart {{it}}. Only if the data is gone: {{join}} {NO_INIT}",
     ),
     Sign.UNLISTED: Meaning(
         failure=Failure.MEMBERSHIP,

@@ -61,6 +61,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
         else None,
     )
     yield from ((voter_input.own_id or "", sign) for sign in of_node if sign)
+    yield from ((peer, Sign.NOT_JOINED) for peer in sorted(voter_input.emptied))
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)
     for peer, member in voter_input.members.items():
         if member.probe_sign:
@@ -69,7 +70,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
             yield peer, Sign.EXPIRED  # an old connection has outlasted its certificate
         if voter_input.now - member.knew_removal_at < voter_input.thresholds.gone_after:
             yield peer, Sign.REMOVED
-        if voter_input.now - member.not_joined_at < voter_input.thresholds.gone_after:
+        if voter_input.now - max(member.not_joined_at, member.emptied_at) < voter_input.thresholds.gone_after:
             yield peer, Sign.NOT_JOINED
         if member.is_replaced:
             yield peer, Sign.REPLACED

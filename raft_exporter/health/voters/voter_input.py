@@ -35,6 +35,8 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     sealed: frozenset[str]
     unlisted: frozenset[str]
     """The members that have no leader, and that their own Raft configuration does not list."""
+    emptied: frozenset[str]
+    """If this node has lost its data: its present id, and that of the member at its address."""
 
     own_id: str | None
     node_up: bool
@@ -68,6 +70,7 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             overrides=state.overrides,
             sealed=frozenset(peer for peer in state.members if state.is_sealed(peer, now)),
             unlisted=frozenset(unlisted_members(state, now)),
+            emptied=frozenset(_own_ids(state) if state.has_lost_data(now) else ()),
             own_id=state.node.id,
             node_up=state.node_up(now),
             node_leader=state.node.leader_id,
@@ -94,6 +97,14 @@ class VoterInput(Struct, frozen=True, kw_only=True):
     def reports_within(self, seconds: float) -> dict[str, ReceivedReport]:
         """Return the reports that are younger than ``seconds``, by reporter, even those of isolated nodes."""
         return {peer: received for peer, received in self.reports.items() if self.now - received.at < seconds}
+
+
+def _own_ids(state: ClusterState) -> Iterator[str]:
+    yield state.node.id or ""
+    address = state.node.opinion.address
+    yield from (
+        peer for peer, member in state.members.items() if address and member.server.address == address
+    )
 
 
 def unlisted_members(state: ClusterState, now: float) -> Iterator[str]:

@@ -236,6 +236,8 @@ class Agent(Adapter):
             age = self._commit_sign.age(api.without(self.auth_header), received_at)
             status = replace(status, commit_age=age)
         opinion = await self._opinion(api, own, members, status.role)
+        if members is None and not leader_address and SELF in self._refused:
+            opinion = replace(opinion, has_no_members=await _has_no_peers(api))
         if self._cannot_forward(api, status, received_at):
             opinion = replace(opinion, cannot_forward=True, requests_fail=True)
         if self._forwarding.worked_at > NEVER:
@@ -468,6 +470,18 @@ class Agent(Adapter):
         return NodeStatus(
             role=role, leader_id=leader_id, leader_address=leader_address or "", heartbeats=False
         )
+
+
+async def _has_no_peers(api: Api) -> bool:
+    """Return whether the agent's Raft configuration is empty.
+
+    A server that has lost its data has lost the sidecar's token too, and this request needs none.
+    """
+    try:
+        async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
+            return not await read(api, PEERS, _PEERS)
+    except (TimeoutError, NodeError):
+        return False
 
 
 def _has_started_or_stepped_down(last_role: Role | None, status: NodeStatus) -> bool:

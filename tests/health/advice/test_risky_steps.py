@@ -52,6 +52,7 @@ STEPS = {
     "disk_was_full": ("its own sidecar sees that it confirms no writes", "If that continues"),
     "other_ca": ("the operator has checked the certificate", "If the certificate is wrong"),
     "certificate_lacks_name": ("the operator has checked the certificate", "If the certificate is wrong"),
+    "not_joined": ("its own sidecar sees no data, and the operator has found it", "After a fix"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 
@@ -85,7 +86,7 @@ def test_each_step_that_stops_a_member_asks_whether_the_cluster_needs_it():
     }
     blocking_leaders, non_members = (
         {"leader_stalled", "may_lead"},
-        {"node_removed", "bootstrapped", "recovered"},
+        {"node_removed", "bootstrapped", "recovered", "not_joined"},
     )
     assert unasked == blocking_leaders | non_members | {"full_disk", "disk_full", "disk_was_full"}
 

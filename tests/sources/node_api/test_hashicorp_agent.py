@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
+from raft_exporter.cluster.evidence import NodeIdentity, Role, Server, ServerOpinion
 from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api import hashicorp_agent
@@ -267,6 +267,19 @@ async def test_without_members_there_is_no_hint_to_set_the_id(system):
     poll = await system.poll(NO_TOKEN | {PEERS: returns([]), LEADER: returns("")})
     assert poll.identity is None
     assert "id" not in poll.hints
+
+
+@pytest.mark.parametrize(
+    ("peers", "is_empty"), [(returns([]), True), (returns([A, B]), False), (returns({}, 500), False)]
+)
+async def test_a_server_that_has_lost_the_token_with_its_data_shows_that_it_is_empty(system, peers, is_empty):
+    node = system.node()
+    async with asking(node, system.adapter()) as polls:
+        await polls()
+        node.answers |= NO_TOKEN | {PEERS: returns([A, B]), LEADER: returns("")}
+        await polls()
+        node.answers[PEERS] = peers
+        assert any(each.has_no_members for each in (await polls()).of(ServerOpinion)) is is_empty
 
 
 async def test_ids_and_names_need_only_the_permission_for_the_configuration(system, monkeypatch):
