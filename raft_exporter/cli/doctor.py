@@ -28,6 +28,7 @@ from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
+from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
@@ -35,6 +36,11 @@ _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     False: ("FAIL", "bold red"),
     None: ("-", "dim"),
 }
+_AFTER_LOSS: Final = (
+    "The checks of the sidecar are left out, because the lost data can make them fail. Follow raft-exporter "
+    "recovery-plan first."
+)
+"""A leader with other data rejects the sidecar's token. The usual remedy would only write to that leader."""
 _BLIND_SPOT: Final = "can't see"
 _UNUSED: Final = {NOT_USED, "not available"}
 """The texts that mark a line of ``doctor`` as being about an optional feature."""
@@ -90,11 +96,13 @@ def doctor(
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in found]
     has_problem = diagnosis.has_problem
     verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
-    if is_brief:
-        verdict += _summary(checks)
+    verdict += _summary(checks) if is_brief else []
+    details = [] if is_brief else [*_other_checks(checks)]
+    if context.has_lost_data:
+        verdict, details = [Paragraph(for_system(_AFTER_LOSS, client.system))], []
     first = diagnosis.answer(client.system, is_brief=is_brief) if has_problem else verdict
     after: list[Section] = [verdict] * has_problem
-    after += [*([] if is_brief else _other_checks(checks)), [*other_systems(sidecars, client, "doctor")]]
+    after += [*details, [*other_systems(sidecars, client, "doctor")]]
     changes = diagnosis.changes(room_beside(first, *after, has_problem=has_problem) if is_brief else None)
     of_log: Section = []
     if log_file or (server and not no_log and (has_problem or (show_all and sys.stdout.isatty()))):

@@ -154,3 +154,17 @@ def test_if_no_other_sidecar_answers_the_effect_stays_unknown(requests_mock, mon
     requests_mock.get(re.compile(r"http://n\d:19641/"), exc=requests.ConnectionError)
     lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
     assert lines[:2] == ["? Unknown", f"unknown: {REMOVED.unknown}"]
+
+
+def test_after_a_loss_of_data_no_advice_leads_to_a_disk_or_a_token(requests_mock):
+    loss = replace(offline_check("n4"), check="data_lost", title="Data is lost.", action="Restart no server.")
+    stalled = replace(offline_check("n2"), action="Check the disk.")
+    result = doctor(
+        requests_mock,
+        check("write probe", False, hint="run raft-exporter setup --write-probe"),
+        check("/v1/agent/self", None, "not available", "add a token"),
+        health=HealthView("critical", (loss, stalled), effect="at_risk"),
+    )
+    output = " ".join(result.stdout.split())
+    assert all(each in output for each in ("Restart no server.", "Follow raft-exporter recovery-plan"))
+    assert not any(each in output for each in ("Healthy", "disk", "setup", "token"))

@@ -24,6 +24,7 @@ from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.storage import database
 from raft_exporter.views.api_responses import Event, WriteLoad
 from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
+from raft_exporter.views.recovery import data_losses
 from raft_exporter.web.client import SidecarClient
 
 _EVENTS: Final = 1000
@@ -62,6 +63,11 @@ class ClusterContext(NamedTuple):
     def healths(self) -> list[HealthView]:
         """The health from this sidecar, followed by another sidecar's health if ``elsewhere`` is set."""
         return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
+
+    @property
+    def has_lost_data(self) -> bool:
+        """Whether this sidecar, or the one that ``doctor`` has asked in its place, reports lost data."""
+        return any(map(data_losses, self.healths))
 
 
 def from_sidecar(

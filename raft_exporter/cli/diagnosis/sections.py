@@ -19,6 +19,7 @@ from raft_exporter.cluster.states import DOWN
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.views.changes import NOW, Change, past_problems
 from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.recovery import data_losses
 from raft_exporter.views.terminal.problems import EffectLine, Paragraph, problems
 from raft_exporter.views.times import duration, short_time
 
@@ -30,6 +31,9 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
 
     With ``is_brief``, the recent problems are left out while there is a present one.
     """
+    if context.has_lost_data:
+        yield from _lost_data(context)
+        return
     own, elsewhere = context.health, context.elsewhere
     past = past_problems(context.events or (), now)
     views = context.healths
@@ -60,6 +64,13 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         yield from pod.new_pod(socket.gethostname(), context.namespace, now)
     elif hosts := [each.name for each in affected]:
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
+
+
+def _lost_data(context: ClusterContext) -> Iterator[RenderableType]:
+    """Yield only the problem of the lost data. The steps of the others can destroy what is left."""
+    health = next(filter(data_losses, context.healths))
+    yield EffectLine(health)
+    yield from _problems(HealthView(health.status, tuple(data_losses(health))), context)
 
 
 def _problems(health: HealthView, context: ClusterContext) -> Iterator[RenderableType]:
