@@ -10,13 +10,15 @@ from unittest.mock import patch
 
 import pytest
 from aiohttp import ClientSession
+from msgspec.structs import replace
 
 from raft_exporter.cli.replay import replay
-from raft_exporter.cluster.evidence import NodeIdentity, Server
+from raft_exporter.cluster.evidence import ClusterIdentity, NodeIdentity, Server
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config, NodeConfig, PeerConfig, ProbeConfig, WebConfig
+from raft_exporter.config.schema import StoreConfig
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.storage.database import Stored
@@ -147,6 +149,29 @@ async def test_the_stored_state_of_another_node_is_not_restored(caplog: pytest.L
         assert "the stored state belongs to another node" in caplog.text
         sidecar._restore(Stored(Memory("n1", (member,)), wall, (override,)))
         assert [each.set_at for each in sidecar.overrides.active()] == [override.set_at]
+
+
+async def test_the_identity_outlasts_a_restart_and_a_new_node_id_and_an_acceptance_has_one_event(
+    tmp_path,
+) -> None:
+    async def serve(node, identity, then=lambda _: None):
+        settings = replace(config(NodeConfig(id=node)), store=StoreConfig(path=str(tmp_path / "state.db")))
+        async with running(settings) as (sidecar, _):
+            for _ in range(2):
+                sidecar._take(ClusterIdentity((identity,)))
+            sidecar._detect()
+            has_loss = sidecar.state.history.loss is not None
+            then(sidecar)
+            return has_loss, [
+                each.summary for each in sidecar._events.log.after(0, 99) if each.kind == "override_set"
+            ]
+
+    assert await serve("n1", "old") == (False, [])
+    accepted = ["ann accepted the loss of data: rebuilt"]
+    assert await serve(
+        "n9", "new", lambda each: each._acceptances.accept("ann", "rebuilt", announces=False)
+    ) == (True, accepted)
+    assert await serve("n9", "new") == (False, accepted)
 
 
 async def test_a_replay_of_the_served_evidence_gives_the_same_state() -> None:

@@ -12,6 +12,7 @@ from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME, importance
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
@@ -37,7 +38,8 @@ _COVERED_BY: Final = {
     "RaftQuorumAtRisk": {"RaftTwoClusters"},
     "RaftVotersMissing": {"RaftTwoClusters"},
     "RaftNodeIsolated": {"RaftQuorumLost", "RaftNoLeader", "RaftQuorumAtRisk"},
-    **{name: {"RaftWritesUnknown"} for name in ("RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown")},
+    "RaftSourceDown": {"RaftWritesUnknown"},
+    **{name: {"RaftWritesUnknown", "RaftDataLost"} for name in ("RaftTokenRefused", "RaftStateUnknown")},
 }
 """The alerts beside which each alert does not begin."""
 
@@ -135,7 +137,8 @@ class Prometheus:
             return False
         if labels.alertname == WRITES_UNKNOWN.alert:
             present = (each for target in self._targets.values() for each in target.weights.items())
-            return any(series.check == QUORUM_LOST.name and weight > 1 for series, weight in present)
+            covering = QUORUM_LOST.name, DATA_LOST.name
+            return any(series.check in covering and weight > 1 for series, weight in present)
         return not firing.isdisjoint(_COVERED_BY.get(labels.alertname, ()))
 
     def _fires(self, labels: Labels) -> bool:

@@ -125,7 +125,10 @@ def test_voters_are_joined_with_or_only_in_a_prohibition():
 
 
 def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
-    story, names_cause = Sidecars()["n1"], {"two_clusters", "leader_stalled", "leader_deposed", "test_alert"}
+    story, names_cause = (
+        Sidecars()["n1"],
+        {"data_lost", "two_clusters", "leader_stalled", "leader_deposed", "test_alert"},
+    )
     for check in CHECKS:
         if check.severity is Severity.CRITICAL and check.name not in names_cause:
             step = of_cause(story, check, None, KEYS).step

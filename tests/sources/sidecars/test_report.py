@@ -10,12 +10,14 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     MAX_ENTRIES,
+    Acceptance,
     Assessment,
     Configuration,
     MemberLog,
     Report,
     ReportedAbsence,
     ReportedGap,
+    ReportedHistory,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
@@ -117,6 +119,9 @@ REPORT = Report(
         gaps=(ReportedGap("n2", 12.5, is_restart=True),),
         database_size=4096,
         forwarded_age=2.5,
+        history=ReportedHistory(
+            ("a",), 90, 89, True, True, Acceptance(17.0, "ann", "rebuild", True, ("a",), 4.0)
+        ),
     ),
     host_names=(("n1", "vault1"),),
     roster=ReportedRoster(3, (Seat("n4", "n4.global", abandoned=True, failed=True),)),
@@ -265,6 +270,21 @@ BODY = {
         "gaps": [{"id": "n2", "age_seconds": 12.5, "is_restart": True}],
         "database_size_bytes": 4096,
         "forwarded_age_seconds": 2.5,
+        "history": {
+            "identity": ["a"],
+            "mark": 90,
+            "applied": 89,
+            "agrees": True,
+            "is_current": True,
+            "acceptance": {
+                "set_at": 17.0,
+                "author": "ann",
+                "reason": "rebuild",
+                "announces": True,
+                "identity": ["a"],
+                "age_seconds": 4.0,
+            },
+        },
     },
     "roster": {
         "size": 3,

@@ -1,0 +1,45 @@
+"""The command ``accept-loss``."""
+
+from msgspec.structs import replace
+
+from raft_exporter.views.times import local_time
+from tests.cli.commands import failure, printed, run
+from tests.cli.conftest import AT
+from tests.web.fake_sidecar import offline_check
+
+
+def test_an_announcement_says_when_it_ends_and_enters_the_event_log(sidecar):
+    sidecar.stored = True
+    result = printed("accept-loss", "--announce", "--reason", "rebuild", "--author", "ann")
+    assert result == f"A loss of data is announced. It does not page until {local_time(AT + 7200)}.\n"
+    assert printed("events").endswith("ann announced a loss of data: rebuild\n")
+
+
+def test_an_open_loss_is_accepted(sidecar):
+    health = replace(sidecar.view.health, checks=(replace(offline_check("n2"), check="data_lost"),))
+    sidecar.view, sidecar.stored = replace(sidecar.view, health=health), True
+    assert printed("accept-loss", "--author", "ann").startswith("The loss is accepted.")
+    assert printed("events").endswith("ann accepted the loss of data\n")
+
+
+def test_without_a_loss_nothing_is_accepted_in_advance_by_mistake(sidecar):
+    assert "announce it (--announce)" in failure("accept-loss")
+    assert not sidecar.event_log.after(0, 1)
+
+
+def test_it_needs_the_access_for_changes(sidecar):
+    assert "RAFT_EXPORTER_TOKEN" in failure("accept-loss", "--announce", RAFT_EXPORTER_TOKEN=None)
+    assert not sidecar.event_log.after(0, 1)
+
+
+def test_a_reason_with_control_characters_is_refused(sidecar):
+    assert "reason: expected" in failure("accept-loss", "--announce", "--reason", "a\x1b[2Jb")
+
+
+def test_it_waits_for_the_other_sidecars_and_names_those_that_do_not_confirm(sidecar, clock, monkeypatch):
+    lacking = ["n2", "n3"]
+    monkeypatch.setattr(sidecar.acceptances, "lacking", lambda: lacking)
+    clock.at.append((2.0, lambda: lacking.remove("n2")))
+    result = run("accept-loss", "--announce")
+    assert "No sidecar on n3 confirms it." in result.stdout
+    assert "has no database" in result.stderr
