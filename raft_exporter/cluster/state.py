@@ -221,7 +221,9 @@ class ClusterState:
         return {override.peer: override.set_at for override in reported if override.until_online} | own
 
     def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
-        if self.configuration is not None and not self._lacks_leader(now):
+        # The voters of a foreign cluster get no seats. Otherwise, they would be missed after the rescue.
+        is_ours = not self.history.identity.may_differ
+        if self.configuration is not None and is_ours and not self._lacks_leader(now):
             self.roster.update(*self.members.seats(), self.node.opinion, now)
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
             self.members.drop_removed(self.roster)

@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ClusterIdentity, Role
+from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, Role
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
 from raft_exporter.config.profiles import profile_of
 from tests.health.sidecars import Sidecars
@@ -163,6 +163,14 @@ def test_a_restore_of_the_old_data_ends_the_page_although_its_log_is_shorter():
     cluster.serve("old").run(5).lose_leader().elect("n2").run(10)
     assert not cluster.paging()
     assert cluster.page().resolution.startswith("The leader has this cluster's data again.")
+
+
+def test_a_foreign_voter_is_not_missed_after_the_rescue():
+    cluster = taken_over()
+    cluster["n1"].take(Configuration(cluster.servers[:4]))
+    cluster.run(1).skip(86_400).run(1)["n1"].take(Configuration(cluster.servers[:3]))
+    roster = cluster.serve("old").run(3)["n1"].table.roster
+    assert (roster.size, roster.vacancies) == (3, {})
 
 
 def test_a_retired_host_learns_from_the_others_that_the_old_data_is_back():

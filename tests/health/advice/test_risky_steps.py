@@ -17,7 +17,7 @@ RISKY = re.compile(
     r"\b(restart|kill|stop|remove|remove_peer|move|empty|wipe|delete|replace)\b", re.IGNORECASE
 )
 WARNINGS = re.compile(
-    r"(do not|never) [^.:]*|restart no server|\b(a|the next|if you) restart|a normal stop|OOM kill"
+    r"(do not|never) [^.:]*|restart no server(, and wipe none)?|\b(a|the next|if you) restart|a normal stop|OOM kill"
     r"|planned restarts|--replace",
     re.IGNORECASE,
 )
