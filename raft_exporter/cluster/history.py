@@ -17,7 +17,7 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Acceptance, NodeStatus, Report, ReportedHistory, Role
+from raft_exporter.cluster.evidence import Acceptance, NodeStatus, Report, ReportedHistory, Role, Suffrage
 from raft_exporter.cluster.known_identity import KnownIdentity, is_same
 from raft_exporter.cluster.mark import LeaderLog, Mark
 from raft_exporter.cluster.node import Node
@@ -44,8 +44,8 @@ class Loss(Struct, frozen=True):
     """The id or the address of the leader that lacks the writes. Empty if it is unknown."""
     entries: int = 0
     """How many entries its log lacked at least. 0 if the leader has another identity."""
-    is_kept: bool = False
-    """Whether this node had applied some of those entries, and so may still have their data."""
+    holder: str = ""
+    """The id of another member that had applied those entries, and may still have their data."""
     is_witnessed: bool = False
     """Whether the record was current until the loss. If not, the other sidecars may know better."""
 
@@ -100,19 +100,19 @@ class History:
         has_grown = before is not None and applied > (before.applied_index or applied)
         if status.role is Role.LEADER or (has_grown and self._node.has_leader):
             self._applied = applied, now - status.age
-            self.mark.add_applied(applied, now)
+            self.mark.add_applied(applied, self._node.id or "", now)
 
     def hear(self, report: Report, now: float) -> None:
         """Keep the report of a member, to learn which leader it follows, and which data that leader has."""
         self._heard[report.reporter] = report, now - report.age
 
-    def take_report(self, theirs: ReportedHistory, age: float, now: float) -> None:
-        """Use the record of another sidecar of this cluster, from a report that is ``age`` seconds old."""
+    def take_report(self, peer: str, theirs: ReportedHistory, age: float, now: float) -> None:
+        """Use the record of the sidecar on ``peer``, from a report that is ``age`` seconds old."""
         is_empty = not self.identity.ids if theirs.identity else not self.had_data
         if is_empty and theirs.is_current:
             self.identity.ids, self.mark.index, self._copied_at = theirs.identity, theirs.mark, now
         if theirs.applied and self._is_ours(theirs.identity) and not self.identity.may_differ:
-            self.mark.add_applied(theirs.applied, now)
+            self.mark.add_applied(theirs.applied, peer, now)
         if acceptance := theirs.acceptance:
             at = now - age - acceptance.age
             is_new = self.acceptance is None or acceptance.set_at > self.acceptance.set_at
@@ -139,9 +139,9 @@ class History:
             self._end_foreign_loss()
         log = None if self.identity.may_differ else self._leader_log(status, voters, now)
         if (entries := self.mark.missing_entries(log, now)) and log:
-            is_kept = status is not None and (status.applied_index or 0) > log.end
+            holder = "" if self.mark.holder == log.leader else self.mark.holder
             is_witnessed = now - self.mark.agreed_at < _CURRENT
-            self._find_short_log(Loss(now, log.leader, entries, is_kept, is_witnessed))
+            self._find_short_log(Loss(now, log.leader, entries, holder, is_witnessed))
         if self.loss and self.loss.entries and now - self.loss.at >= SHORT_LOG_PAGE:
             self.loss = None
         if self.loss and not self.loss.is_witnessed and self._is_outvoted(voters):
@@ -292,11 +292,20 @@ class History:
         if len(leaders) != 1:
             return None
         (leader,) = leaders
-        is_elected = sum(named.get(peer) == leader for peer in voters) >= majority(len(voters))
+        followers = {peer for peer, each in named.items() if each == leader}
         if status is not None and status.role is Role.LEADER and status.last_log_index and status.log_index:
             commits = status.applied_index is not None and now - node.applied_at < _RECENT
-            return LeaderLog(leader, status.log_index, node.status_at, is_elected or commits)
+            return LeaderLog(
+                leader, status.log_index, node.status_at, commits or _are_most(followers, voters)
+            )
         report, at = self._heard.get(leader, (None, NEVER))
-        if report is not None and report.leads and report.log and report.log.index:
-            return LeaderLog(leader, report.log.index, at - report.log.age, is_elected)
-        return None
+        if report is None or not (report.leads and report.log and report.log.index):
+            return None
+        # After a recovery, the leader can have other voters than this node.
+        servers = report.configuration.servers if report.configuration else ()
+        its_voters = [each.id for each in servers if each.suffrage is Suffrage.VOTER] or voters
+        return LeaderLog(leader, report.log.index, at - report.log.age, _are_most(followers, its_voters))
+
+
+def _are_most(peers: set[str], voters: Collection[str]) -> bool:
+    return len(peers.intersection(voters)) >= majority(len(voters))

@@ -40,21 +40,23 @@ class Mark:
         """When the mark last rose, or a leader's log last reached it."""
         self.short_since: float | None = None
         """Since when the present leader's log is known to end below the mark. None if it does not."""
-        self._leader = ""
+        self.holder = ""
+        """The member that had applied the mark when the present leader appeared. Empty if that is unknown."""
+        self._applied_by = self._leader = ""
         self._owed = 0
         """The mark at the time ``_led_since``."""
         self._led_since = NEVER
 
-    def add_applied(self, index: int, now: float) -> None:
-        """Raise the mark to an index that a server has applied."""
+    def add_applied(self, index: int, peer: str, now: float) -> None:
+        """Raise the mark to an index that the member ``peer`` has applied."""
         if self.index is None or index > self.index:
-            self.index, self.agreed_at = index, now
+            self.index, self._applied_by, self.agreed_at = index, peer, now
 
     def missing_entries(self, log: LeaderLog | None, now: float) -> int:
         """Add a reading, or None if there is no only leader. Return how many entries are surely lost."""
         if log is None or log.leader != self._leader:
             self._leader, self._owed = log.leader if log else "", self.index or 0
-            self._led_since, self.short_since = now, None
+            self.holder, self._led_since, self.short_since = self._applied_by, now, None
             return 0
         if log.at < self._led_since:
             return 0

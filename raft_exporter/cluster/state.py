@@ -663,7 +663,7 @@ class ClusterState:
             self.reports.take(report, self.thresholds, now)
             self.mutes.take(report, self.expected, now)
             if report.assessment and report.assessment.history:
-                self.history.take_report(report.assessment.history, report.age, now)
+                self.history.take_report(report.reporter, report.assessment.history, report.age, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_own_report(row, now - report.age)
             self._take_answered_ports(report)

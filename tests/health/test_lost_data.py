@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, Role
+from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, Role, ServerOpinion
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
 from raft_exporter.config.profiles import profile_of
 from tests.health.sidecars import Sidecars
@@ -88,17 +88,20 @@ def test_a_foreign_leader_that_is_no_member_is_named_by_its_address():
     assert cluster.run(4).page().problem.title.startswith("10.9.9.9:8300 leads with")
 
 
-def test_a_server_with_the_new_data_is_not_named_for_the_rescue_but_for_its_volume():
-    problem = taken_over().page("n3").problem
-    assert "such as" not in problem.step
-    assert problem.text == "n3 had other data before. Check that its volume is mounted."
-
-
-def test_a_recovered_server_that_the_old_ones_overwrite_is_named_for_the_rescue():
-    cluster = Cluster().lose_leader().elect("n2", 900)
-    cluster.writes, cluster.logs["n1"] = False, 1003
-    assert "such as n1 (10.0.0.1), copy" in cluster.run(6).page().problem.step
+def test_a_server_with_the_new_data_is_not_named_for_the_rescue():
+    cluster = taken_over()
     assert "such as" not in cluster.page("n3").problem.step
+    cluster.evidence["n2"] = [ServerOpinion(cluster_id="foreign")]
+    assert "n2 (10.0.0.2) had other data before, so check" in cluster.run(1).page("n2").problem.step
+
+
+def test_each_sidecar_names_the_recovered_server_that_the_old_ones_overwrite():
+    cluster = Cluster().lose_leader()
+    cluster.writes, cluster.not_following = False, {"n2", "n3"}
+    cluster.leader, cluster.logs["n1"] = "n1", 1100
+    cluster.run(5).leader, cluster.not_following = "n2", {"n1"}
+    assert cluster.run(8).paging() == {*NODES}
+    assert all("such as n1 (10.0.0.1), copy" in cluster.page(node).problem.step for node in NODES)
 
 
 def test_the_page_keeps_the_name_of_a_foreign_leader_that_has_stopped():
@@ -335,7 +338,7 @@ def test_a_foreign_server_does_not_bring_the_announcement_of_its_own_cluster():
     foreign = Cluster("foreign").accept(announces=True)
     theirs = foreign["n1"].table.history.report(foreign.now)
     cluster = Cluster()
-    cluster["n1"].table.history.take_report(theirs, 0.0, cluster.now)
+    cluster["n1"].table.history.take_report("n2", theirs, 0.0, cluster.now)
     assert cluster.serve("foreign").run(4).paging() == {*NODES}
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
+from raft_exporter.cluster.history import Loss
 from raft_exporter.health.checks.check import (
     Cause,
     CheckDelivery,
@@ -21,43 +22,54 @@ from raft_exporter.health.checks.check import (
 _HEAR_OTHERS: Final = 8.0
 """Seconds in which the other sidecars can show that the record of this one is outdated."""
 _STEP: Final = (
-    "Restart no server, and wipe none. On each server with the old data{example}, {{save_data}}. Then run "
-    "raft-exporter recovery-plan. If the loss was intended, run raft-exporter accept-loss."
+    "Restart no server, and wipe none. {} Then run raft-exporter recovery-plan. If the loss was intended, "
+    "run raft-exporter accept-loss."
 )
-_ON_ANY: Final = _STEP.format(example="")
-_ON_OWN: Final = _STEP.format(example=", such as {member}")
+_SAVE_ON_ANY: Final = _STEP.format("On each server that has the missing writes, {save_data}.")
+_SAVE_ON_MEMBER: Final = _STEP.format(
+    "On each server that has the missing writes, such as {member}, {save_data}."
+)
+_CHECK_VOLUME: Final = _STEP.format(
+    "{member} had other data before, so check that each server's volume is mounted."
+)
 
-FOREIGN_LEADER: Final = Cause("foreign_leader", _ON_ANY, "The leader has the data of another cluster.")
-SHORT_LOG: Final = Cause("short_log", _ON_ANY)
+FOREIGN_LEADER: Final = Cause("foreign_leader", _SAVE_ON_ANY, "The leader has the data of another cluster.")
+SHORT_LOG: Final = Cause("short_log", _SAVE_ON_ANY)
 
 
 def _data_lost(inputs: CheckInput) -> Iterator[Finding]:
     state, loss = inputs.state, inputs.state.history.loss
     if loss is None:
         return
-    found = (peer for peer, member in state.members.items() if loss.leader in {peer, member.server.address})
-    leader_id, own = next(found, loss.leader), inputs.about(state.node.id or "")
-    leader = leader_id and state.name_of(leader_id)
-    finding = Finding(
-        since=loss.at if loss.is_witnessed else max(loss.at, state.started_at),
-        raise_after=None if loss.is_witnessed else _HEAR_OTHERS,
-    )
-    if loss.entries:
-        detail = f"The log of the leader {leader} lacked at least {loss.entries} of the committed entries."
-        yield finding._replace(
-            cause=SHORT_LOG, detail=detail, specific_step=own.step(_ON_OWN if loss.is_kept else _ON_ANY)
-        )
-        return
-    finding = finding._replace(
-        cause=FOREIGN_LEADER, specific_summary=leader and f"{leader} leads with the data of another cluster."
-    )
-    # A server that leads, or that reports the other identity as its own, does not have the old data.
-    if leader_id == state.node.id or state.node.opinion.cluster_id in state.history.identity.served:
-        yield finding._replace(
-            detail=own.text("{member} had other data before. Check that its volume is mounted.")
-        )
+    finding = _short_log(inputs, loss) if loss.entries else _foreign_leader(inputs, loss)
+    if loss.is_witnessed:
+        yield finding._replace(since=loss.at)
     else:
-        yield finding._replace(specific_step=own.step(_ON_OWN))
+        yield finding._replace(since=max(loss.at, state.started_at), raise_after=_HEAR_OTHERS)
+
+
+def _short_log(inputs: CheckInput, loss: Loss) -> Finding:
+    is_known = loss.holder in inputs.state.expected
+    return Finding(
+        cause=SHORT_LOG,
+        detail=f"The leader's log lacked at least {loss.entries} of the committed entries.",
+        specific_step=inputs.about(loss.holder).step(_SAVE_ON_MEMBER) if is_known else "",
+    )
+
+
+def _foreign_leader(inputs: CheckInput, loss: Loss) -> Finding:
+    state = inputs.state
+    found = (peer for peer, member in state.members.items() if loss.leader in {peer, member.server.address})
+    leader = next(found, loss.leader)
+    if state.node.opinion.cluster_id in state.history.identity.served:
+        step = _CHECK_VOLUME  # this server reports the other identity as its own
+    else:
+        step = _SAVE_ON_ANY if leader == state.node.id else _SAVE_ON_MEMBER
+    return Finding(
+        cause=FOREIGN_LEADER,
+        specific_summary=leader and f"{state.name_of(leader)} leads with the data of another cluster.",
+        specific_step=inputs.about(state.node.id or "").step(step),
+    )
 
 
 DATA_LOST: Final = HealthCheck(
@@ -68,7 +80,7 @@ DATA_LOST: Final = HealthCheck(
     raise_after=seconds(2),
     summary="Committed writes are missing.",
     solved="Committed writes were missing.",
-    step=_ON_ANY,
+    step=_SAVE_ON_ANY,
     condition=_data_lost,
     causes=(FOREIGN_LEADER, SHORT_LOG),
     detection=CheckDetection(one_sidecar=True),

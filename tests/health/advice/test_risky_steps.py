@@ -17,8 +17,8 @@ RISKY = re.compile(
     r"\b(restart|kill|stop|remove|remove_peer|move|empty|wipe|delete|replace)\b", re.IGNORECASE
 )
 WARNINGS = re.compile(
-    r"(do not|never) [^.:]*|restart no server(, and wipe none)?|\b(a|the next|if you) restart|a normal stop|OOM kill"
-    r"|planned restarts|--replace",
+    r"(do not|never) [^.:]*|restart no server(, and wipe none)?|\b(a|the next|if you) restart|a normal stop"
+    r"|OOM kill|planned restarts|--replace",
     re.IGNORECASE,
 )
 
