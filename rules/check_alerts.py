@@ -163,13 +163,13 @@ or on ({identity}) group by ({labels}) (
 _OF_NODE: Final = {
     # The range lets a sidecar that has restarted find its problem again.
     "unseen": f"(cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[{TICKET_RANGE}s])",
-    "judge": "(cluster, namespace, job, instance, raft_peer) raft_cluster_witness",
+    "judge": "(cluster, namespace, job, instance, raft_peer) raft:sidecar_witness",
     # A sidecar that has restarted exports no 0. The others get a text for the end only from its report.
     "solved": ' or raft_cluster_alert{{raft_check="{name}", raft_resolution!=""}}',
 }
 _OF_CLUSTER: Final = {
     "unseen": "(cluster, namespace) raft:cluster_unseen",
-    "judge": "(cluster, namespace, job, instance) raft_cluster_witness >= 3",
+    "judge": "(cluster, namespace, job, instance) raft:sidecar_witness >= 3",
     "solved": "",
 }
 _SOURCES: Final = {

@@ -4,7 +4,7 @@
 # - Each sidecar exports raft_cluster_witness, which says how much it knows.
 # - Several sidecars report the same problem. `topk (1, ...)` takes the one with the best text.
 # - Texts and links arrive in labels. An empty value in `labels` removes them, so a new text is not a new alert.
-# - `last_over_time` and `keep_firing_for` bridge failed scrapes. The two recording rules keep an alert through a longer loss.
+# - `last_over_time` and `keep_firing_for` bridge failed scrapes. The recording rules keep an alert through a longer loss.
 #
 # See docs/development/rules.md.
 groups:
@@ -142,6 +142,12 @@ groups:
       # If all sidecars were down, they may have restarted, and need two minutes to find the problems again.
       group by (cluster, namespace) (raft:sidecar_unseen offset 2m and on (cluster, namespace) raft_cluster_witness)
       unless on (cluster, namespace) raft_cluster_witness offset 2m
+
+  - record: raft:sidecar_witness
+    expr: |
+      # Almost each alert reads this. It omits the sidecars without a problem, so that healthy clusters cost no time.
+      max by (cluster, namespace, job, instance, raft_peer) (raft_cluster_witness)
+      and on (cluster, namespace, job, instance) raft_cluster_alert
 
   - alert: RaftExporterDown
     expr: |
@@ -389,7 +395,7 @@ groups:
         ALERTS{alertname="RaftDataLost", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="data_lost"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="data_lost"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -471,7 +477,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftTwoClusters", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="two_clusters"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="two_clusters"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -526,7 +532,7 @@ groups:
         label_replace(ALERTS{alertname="RaftNoLeader", alertstate="firing"}, "raft_worsened", "$1", "worsened", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_worsened) (
-          (raft_cluster_alert{raft_check="no_leader"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="no_leader"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -568,7 +574,7 @@ groups:
         label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer, raft_worsened) (
-          (raft_cluster_alert{raft_check="leader_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="leader_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -614,7 +620,7 @@ groups:
         label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderUnresponsive", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer, raft_worsened) (
-          (raft_cluster_alert{raft_check="leader_unresponsive"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="leader_unresponsive"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -660,7 +666,7 @@ groups:
         label_replace(label_replace(label_replace(ALERTS{alertname="RaftApplyStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer, raft_worsened) (
-          (raft_cluster_alert{raft_check="apply_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="apply_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -706,7 +712,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftLeaderDeposed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="leader_deposed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="leader_deposed", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="leader_deposed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="leader_deposed", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -757,7 +763,7 @@ groups:
         label_replace(ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"}, "raft_missing", "$1", "missing", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_missing) (
-          (raft_cluster_alert{raft_check="quorum_at_risk"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="quorum_at_risk"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -814,7 +820,7 @@ groups:
         ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="writes_unknown"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="writes_unknown"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -887,7 +893,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftPeerOffline", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="peer_offline"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="peer_offline"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -931,7 +937,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftNodeStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="peer_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="peer_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -975,7 +981,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftReplicationStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="replication_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="replication_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1019,7 +1025,7 @@ groups:
         ALERTS{alertname="RaftCommitStalled", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="commit_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="commit_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1059,7 +1065,7 @@ groups:
         ALERTS{alertname="RaftCommitSlow", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="commit_slow"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="commit_slow"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1103,7 +1109,7 @@ groups:
         ALERTS{alertname="RaftVotersMissing", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="voters_missing"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="voters_missing"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1143,7 +1149,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftPeerFlapping", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="peer_flapping"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="peer_flapping"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1187,7 +1193,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftPartialPartition", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="peer_unreachable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="peer_unreachable"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1231,7 +1237,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftFollowerLagging", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="follower_lagging"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="follower_lagging"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1275,7 +1281,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftTermRunaway", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="term_too_high"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="term_too_high"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1319,7 +1325,7 @@ groups:
         ALERTS{alertname="RaftLeaderChurn", alertstate="firing"}
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace) (
-          (raft_cluster_alert{raft_check="leader_unstable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="leader_unstable"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1359,7 +1365,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace) raft:cluster_unseen
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="certificate_expiring"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+          (raft_cluster_alert{raft_check="certificate_expiring"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1414,7 +1420,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftNodeIsolated", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="node_isolated"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_isolated", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="node_isolated"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="node_isolated", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1458,7 +1464,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="node_removed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_removed", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="node_removed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="node_removed", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1502,7 +1508,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftAddressChanged", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="address_changed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="address_changed", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="address_changed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="address_changed", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1542,7 +1548,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftLogGrowing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="log_growing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="log_growing", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="log_growing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="log_growing", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1586,7 +1592,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftDiskFull", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="disk_full"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="disk_full"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="disk_full", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1630,7 +1636,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftDiskFullSoon", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="disk_full_soon"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full_soon", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="disk_full_soon"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="disk_full_soon", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1670,7 +1676,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftSealFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="seal_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="seal_failing", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="seal_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="seal_failing", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1735,7 +1741,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftSourceDown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="source_down"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="source_down", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="source_down"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="source_down", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1783,7 +1789,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftTokenRefused", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="token_refused"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_refused", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="token_refused"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="token_refused", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1827,7 +1833,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftTokenExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="token_expiring"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_expiring", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="token_expiring"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="token_expiring", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1867,7 +1873,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftExporterCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="sidecar_certificate"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="sidecar_certificate", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="sidecar_certificate"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="sidecar_certificate", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1917,7 +1923,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftStateUnknown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="state_unknown"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="state_unknown", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="state_unknown"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="state_unknown", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1957,7 +1963,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftClockDiffers", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="clock_differs"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="clock_differs", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="clock_differs"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="clock_differs", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -1997,7 +2003,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftObservationsDropped", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="observations_dropped"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="observations_dropped", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="observations_dropped"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="observations_dropped", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -2037,7 +2043,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftExporterReloadFailed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="reload_failed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="reload_failed", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="reload_failed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="reload_failed", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )
@@ -2077,7 +2083,7 @@ groups:
         label_replace(label_replace(ALERTS{alertname="RaftExporterStoreFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
         and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
         unless on (cluster, namespace, raft_peer) (
-          (raft_cluster_alert{raft_check="store_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="store_failing", raft_resolution!=""})
+          (raft_cluster_alert{raft_check="store_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="store_failing", raft_resolution!=""})
           # After a restart of Prometheus, old samples linger.
           unless on (cluster, namespace, job, instance) raft:sidecar_unseen
         )

@@ -69,6 +69,7 @@ class Prometheus:
         self._down: set[str] = set()
         self._unseen_at: dict[str, float] = {}
         self._is_cluster_unseen = False
+        self._recorded_witnesses: dict[str, float] = {}
         self._recordings = [(-inf, False)]
         """For each evaluation of the recording rules: its time, and whether all sidecars were down."""
 
@@ -98,7 +99,7 @@ class Prometheus:
                 yield Post(now, alert.labels, alert.texts, alert.began, min(alert.ended, now + 4 * _RESEND))
 
     def _record(self, now: float) -> None:
-        """Evaluate the two recording rules."""
+        """Evaluate the recording rules."""
         self._unseen_at |= dict.fromkeys(self._down, now)
         is_alone = any(each.witness == Witness.ALONE for each in self._targets.values())
         is_unjudged = bool(self._down or is_alone) and self._witness < _HAS_VERDICT
@@ -106,6 +107,9 @@ class Prometheus:
         earlier = (blind for at, blind in reversed(self._recordings) if at <= now - _FINDS_AGAIN)
         self._is_cluster_unseen = is_unjudged or next(earlier, False)
         self._recordings.append((now, is_blind))
+        self._recorded_witnesses = {
+            node: each.witness for node, each in self._targets.items() if each.weights
+        }
 
     def _kept(self, severity: Severity, now: float) -> dict[Labels, Series]:
         """Return the alerts that go on because Prometheus can't see whether they have ended."""
@@ -113,11 +117,14 @@ class Prometheus:
         def is_unseen(alert: RaisedAlert) -> bool:
             if alert.check.subject is Subject.NODE:
                 was_unseen = now - self._unseen_at.get(alert.labels.peer, -inf) < _UNSEEN_RANGE
-                judges = [each for node, each in self._targets.items() if node == alert.labels.peer]
+                judges = [node for node in self._recorded_witnesses if node == alert.labels.peer]
             else:
                 was_unseen = self._is_cluster_unseen
-                judges = [each for each in self._targets.values() if each.witness >= _HAS_VERDICT]
-            solved = (series.labels for each in judges for series, value in each.weights.items() if not value)
+                judges = [
+                    node for node, witness in self._recorded_witnesses.items() if witness >= _HAS_VERDICT
+                ]
+            weights = (each for node in judges for each in self._targets[node].weights.items())
+            solved = (series.labels for series, value in weights if not value)
             told = (series for each in self._targets.values() for series in each.weights)
             is_over = alert.check.subject is Subject.NODE and any(
                 series.labels == alert.labels and series.texts.resolution for series in told

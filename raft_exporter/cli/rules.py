@@ -50,7 +50,7 @@ _RECORDING_FILES: Final = ("raft.rules.yml", "raft.earlier.yml")
 @click.option(
     "--alerts-only",
     is_flag=True,
-    help="Leave out the two recording rules. An alert can then resolve while its sidecar can't be scraped.",
+    help="Leave out the recording rules. An alert can then resolve while its sidecar can't be scraped.",
 )
 @click.option(
     "--without-inhibition",

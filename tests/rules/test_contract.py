@@ -126,3 +126,11 @@ def test_each_weight_above_a_suspicion_raises_the_alert(check):
     expression = rulebook.ALERTS[check.alert].source["expr"]
     weights = re.findall(r"raft_cluster_alert\{[^}]*\}(?:\[\w+\]\))? >= (\d+)", expression)
     assert set(map(int, weights)) == {Witness.STARTING}
+
+
+@pytest.mark.parametrize("check", CHECKS, ids=lambda each: each.name)
+def test_keeping_an_alert_through_lost_scrapes_reads_no_series_of_a_healthy_cluster(check):
+    """Almost each alert has this clause. With one such series, the rules need three times the CPU time."""
+    _, _, clause = ALERTS[check.alert].source["expr"].partition("# A lost scrape is no repair.")
+    read = {selector.name for selector in selectors(parse(f"ALERTS #{clause}"))}
+    assert read <= {"ALERTS", "raft_cluster_alert", *RECORDED}

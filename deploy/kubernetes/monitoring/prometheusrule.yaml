@@ -133,6 +133,11 @@ spec:
         # If all sidecars were down, they may have restarted, and need two minutes to find the problems again.
         group by (cluster, namespace) (raft:sidecar_unseen offset 2m and on (cluster, namespace) raft_cluster_witness)
         unless on (cluster, namespace) raft_cluster_witness offset 2m
+    - record: raft:sidecar_witness
+      expr: |
+        # Almost each alert reads this. It omits the sidecars without a problem, so that healthy clusters cost no time.
+        max by (cluster, namespace, job, instance, raft_peer) (raft_cluster_witness)
+        and on (cluster, namespace, job, instance) raft_cluster_alert
     - alert: RaftExporterDown
       expr: |
         (
@@ -370,7 +375,7 @@ spec:
           ALERTS{alertname="RaftDataLost", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="data_lost"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="data_lost"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -450,7 +455,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftTwoClusters", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="two_clusters"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="two_clusters"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -504,7 +509,7 @@ spec:
           label_replace(ALERTS{alertname="RaftNoLeader", alertstate="firing"}, "raft_worsened", "$1", "worsened", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_worsened) (
-            (raft_cluster_alert{raft_check="no_leader"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="no_leader"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -545,7 +550,7 @@ spec:
           label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer, raft_worsened) (
-            (raft_cluster_alert{raft_check="leader_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="leader_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -590,7 +595,7 @@ spec:
           label_replace(label_replace(label_replace(ALERTS{alertname="RaftLeaderUnresponsive", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer, raft_worsened) (
-            (raft_cluster_alert{raft_check="leader_unresponsive"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="leader_unresponsive"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -635,7 +640,7 @@ spec:
           label_replace(label_replace(label_replace(ALERTS{alertname="RaftApplyStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)"), "raft_worsened", "$1", "worsened", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer, raft_worsened) (
-            (raft_cluster_alert{raft_check="apply_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="apply_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -680,7 +685,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftLeaderDeposed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="leader_deposed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="leader_deposed", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="leader_deposed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="leader_deposed", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -730,7 +735,7 @@ spec:
           label_replace(ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"}, "raft_missing", "$1", "missing", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_missing) (
-            (raft_cluster_alert{raft_check="quorum_at_risk"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="quorum_at_risk"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -786,7 +791,7 @@ spec:
           ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="writes_unknown"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="writes_unknown"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -857,7 +862,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftPeerOffline", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="peer_offline"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="peer_offline"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -900,7 +905,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftNodeStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="peer_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="peer_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -943,7 +948,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftReplicationStalled", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="replication_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="replication_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -986,7 +991,7 @@ spec:
           ALERTS{alertname="RaftCommitStalled", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="commit_stalled"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="commit_stalled"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1025,7 +1030,7 @@ spec:
           ALERTS{alertname="RaftCommitSlow", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="commit_slow"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="commit_slow"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1068,7 +1073,7 @@ spec:
           ALERTS{alertname="RaftVotersMissing", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="voters_missing"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="voters_missing"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1107,7 +1112,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftPeerFlapping", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="peer_flapping"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="peer_flapping"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1150,7 +1155,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftPartialPartition", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="peer_unreachable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="peer_unreachable"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1193,7 +1198,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftFollowerLagging", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="follower_lagging"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="follower_lagging"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1236,7 +1241,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftTermRunaway", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="term_too_high"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="term_too_high"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1279,7 +1284,7 @@ spec:
           ALERTS{alertname="RaftLeaderChurn", alertstate="firing"}
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace) (
-            (raft_cluster_alert{raft_check="leader_unstable"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="leader_unstable"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1318,7 +1323,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace) raft:cluster_unseen
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="certificate_expiring"} == 0 and on (cluster, namespace, job, instance) raft_cluster_witness >= 3)
+            (raft_cluster_alert{raft_check="certificate_expiring"} == 0 and on (cluster, namespace, job, instance) raft:sidecar_witness >= 3)
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1372,7 +1377,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftNodeIsolated", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="node_isolated"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_isolated", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="node_isolated"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="node_isolated", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1415,7 +1420,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="node_removed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="node_removed", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="node_removed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="node_removed", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1458,7 +1463,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftAddressChanged", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="address_changed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="address_changed", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="address_changed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="address_changed", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1497,7 +1502,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftLogGrowing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="log_growing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="log_growing", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="log_growing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="log_growing", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1540,7 +1545,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftDiskFull", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="disk_full"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="disk_full"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="disk_full", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1583,7 +1588,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftDiskFullSoon", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="disk_full_soon"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="disk_full_soon", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="disk_full_soon"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="disk_full_soon", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1622,7 +1627,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftSealFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="seal_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="seal_failing", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="seal_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="seal_failing", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1686,7 +1691,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftSourceDown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="source_down"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="source_down", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="source_down"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="source_down", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1733,7 +1738,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftTokenRefused", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="token_refused"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_refused", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="token_refused"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="token_refused", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1776,7 +1781,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftTokenExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="token_expiring"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="token_expiring", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="token_expiring"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="token_expiring", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1815,7 +1820,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftExporterCertificateExpiring", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="sidecar_certificate"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="sidecar_certificate", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="sidecar_certificate"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="sidecar_certificate", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1864,7 +1869,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftStateUnknown", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="state_unknown"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="state_unknown", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="state_unknown"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="state_unknown", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1903,7 +1908,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftClockDiffers", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="clock_differs"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="clock_differs", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="clock_differs"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="clock_differs", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1942,7 +1947,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftObservationsDropped", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="observations_dropped"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="observations_dropped", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="observations_dropped"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="observations_dropped", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -1981,7 +1986,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftExporterReloadFailed", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="reload_failed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="reload_failed", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="reload_failed"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="reload_failed", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
@@ -2020,7 +2025,7 @@ spec:
           label_replace(label_replace(ALERTS{alertname="RaftExporterStoreFailing", alertstate="firing"}, "raft_peer", "$1", "peer", "([^{].*)"), "raft_member", "$1", "name", "([^{].*)")
           and on (cluster, namespace, raft_peer) last_over_time(raft:sidecar_unseen[180s])
           unless on (cluster, namespace, raft_peer) (
-            (raft_cluster_alert{raft_check="store_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft_cluster_witness or raft_cluster_alert{raft_check="store_failing", raft_resolution!=""})
+            (raft_cluster_alert{raft_check="store_failing"} == 0 and on (cluster, namespace, job, instance, raft_peer) raft:sidecar_witness or raft_cluster_alert{raft_check="store_failing", raft_resolution!=""})
             # After a restart of Prometheus, old samples linger.
             unless on (cluster, namespace, job, instance) raft:sidecar_unseen
           )
