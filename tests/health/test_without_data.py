@@ -16,6 +16,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.alert_timers import TICKET_WAIT
+from raft_exporter.health.checks.node import is_emptied
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.sources.sidecars.without_report import WITHOUT_ID, UnnamedNode
@@ -160,6 +161,7 @@ def test_a_server_that_has_lost_its_id_with_its_data_is_no_stranger():
     opinion = ServerOpinion(has_no_members=True, address=N3.address)
     emptied.run(80, NodeIdentity("new", ""), opinion, status(Role.FOLLOWER, "", None), every=1)
     assert "had data before" in emptied.health.findings.firing["node_removed", "new"].present.cause.summary
+    assert is_emptied(emptied.table, emptied.sidecar, emptied.now)
     assert [each.id for each in sidecars.view("n3").members if each.empty] == ["n3"]
     report = emptied.health.report(emptied.table, emptied.now)
     for node in ("n1", "n2"):
