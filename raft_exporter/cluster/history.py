@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Acceptance, NodeStatus, Report, ReportedHistory, Role, Suffrage
 from raft_exporter.cluster.known_identity import KnownIdentity, is_same
-from raft_exporter.cluster.mark import LeaderLog, Mark
+from raft_exporter.cluster.mark import AppliedMark, LeaderLog
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import NEVER
@@ -66,7 +66,7 @@ class History:
 
     def __init__(self, node: Node) -> None:
         self.identity = KnownIdentity()
-        self.mark = Mark()
+        self.mark = AppliedMark()
         self.loss: Loss | None = None
         self.has_returned = False
         """Whether the last loss has ended because the leader has the known identity again."""

@@ -27,7 +27,7 @@ class LeaderLog(NamedTuple):
     is_proven: bool
 
 
-class Mark:
+class AppliedMark:
     """Compares the log of each leader with the mark as it was when that leader appeared.
 
     The comparison must be quick, because a new log outgrows the mark within seconds.
