@@ -29,6 +29,7 @@ SHOWN = r"[/x][red][fd00::2]:8300:key:\x1b[31m\x9b2J\u202e\nn1"
 MARKDOWN = r"\[/x\]\[red\]\[fd00::2\]:8300:key:\\x1b\[31m\\x9b2J\\u202e\\nn1"
 
 COMMANDS = {
+    "accept-loss": ["--announce"],
     "bundle": ["--to", "new.tar.gz"],
     "doctor": [],
     "events": [],
@@ -58,6 +59,7 @@ class HostileSidecar(FakeSidecar):
         view = cluster(member(f"{HOSTILE}0"), overridden(dead, HOSTILE, HOSTILE), replace(dead, id="n3"))
         problem = replace(offline_check(HOSTILE), action=HOSTILE)
         super().__init__(replace(view, health=HealthView("warning", (problem,))))
+        self.acceptances.lacking = lambda: [HOSTILE]
         self.event_log.add(Entry(0, time.time(), EntryKind.JOINED, peer=HOSTILE))
         now = time.time()
         self.overrides.restore([Override(now, "n1", "offline", now + 60, HOSTILE, HOSTILE, HOSTILE)])
@@ -110,7 +112,7 @@ def test_every_command_is_tested():
 
 
 @pytest.mark.parametrize("name", COMMANDS)
-def test_texts_of_users_are_shown_as_text(name, tmp_path, monkeypatch):
+def test_texts_of_users_are_shown_as_text(name, tmp_path, monkeypatch, clock):
     monkeypatch.chdir(tmp_path)
     output = hostile(name).output
     assert (MARKDOWN if name == "report" else SHOWN) in output

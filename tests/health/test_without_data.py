@@ -28,7 +28,7 @@ EMPTY = SidecarStatus(profile=VAULT, node_failure="not_initialized", node_error=
 NO_INIT = "Do not initialize it if the cluster exists"
 AS_NEW = "has not joined", "vault operator raft join", NO_INIT
 VOLUME = "Check that the volume is mounted"
-WORDS = "but had data before", VOLUME, NO_INIT
+WORDS = "but had data before", VOLUME, "Do not initialize it."
 
 
 def not_joined(peer):

@@ -59,7 +59,9 @@ FROZEN: Final = Cause(
     "{member} {is} hung.",
 )
 FROZEN_WITHOUT_LEADER: Final = replace(
-    FROZEN, step=FROZEN.step.replace("Then restart", "Then copy the data, and restart")
+    FROZEN,
+    step="Run raft-exporter doctor on {member} to see why. Then copy the data, and restart {it} "
+    f"{IF_SAFE}.",
 )
 STARTING: Final = Cause(
     "starting",

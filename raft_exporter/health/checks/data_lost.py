@@ -22,12 +22,12 @@ from raft_exporter.health.checks.check import (
 _HEAR_OTHERS: Final = 8.0
 """Seconds in which the other sidecars can show that the record of this one is outdated."""
 _STEP: Final = (
-    "Restart no server, and wipe none. {} Then run raft-exporter recovery-plan. If the loss was intended, "
+    "Restart no server, and wipe none. {} Then run raft-exporter recovery-plan. If this was planned, "
     "run raft-exporter accept-loss."
 )
-_SAVE_ON_ANY: Final = _STEP.format("On each server that has the missing writes, {save_data}.")
+_SAVE_ON_ANY: Final = _STEP.format("On each server with the missing writes, {save_data}.")
 _SAVE_ON_MEMBER: Final = _STEP.format(
-    "On each server that has the missing writes, such as {member}, {save_data}."
+    "On each server with the missing writes, such as {member}, {save_data}."
 )
 _CHECK_VOLUME: Final = _STEP.format(
     "{member} had other data before, so check that each server's volume is mounted."

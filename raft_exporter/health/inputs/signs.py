@@ -58,7 +58,8 @@ MEANINGS: Final = {
     Sign.NOT_JOINED: Meaning(
         failure=Failure.MEMBERSHIP,
         summary="{member} {has} no data, but had data before.",
-        step=f"{CHECK_VOLUME} After a fix, restart {{it}}. Only if the data is gone: {{join}} {NO_INIT}",
+        step=f"{CHECK_VOLUME} After a fix, restart {{it}}. Only if the data is gone, let {{it}} join the "
+        "cluster again. Do not initialize {it}.",
     ),
     Sign.UNLISTED: Meaning(
         failure=Failure.MEMBERSHIP,
