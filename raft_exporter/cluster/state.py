@@ -221,7 +221,9 @@ class ClusterState:
         return {override.peer: override.set_at for override in reported if override.until_online} | own
 
     def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
-        if self.configuration is not None and not self._lacks_leader(now):
+        # The voters of a foreign cluster get no seats. Otherwise, they would be missed after the rescue.
+        is_ours = not self.history.identity.may_differ
+        if self.configuration is not None and is_ours and not self._lacks_leader(now):
             self.roster.update(*self.members.seats(), self.node.opinion, now)
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
             self.members.drop_removed(self.roster)
@@ -447,6 +449,22 @@ class ClusterState:
         return self.configuration is not None or any(peer != own for peer in self.members)
 
     @property
+    def had_data(self) -> bool:
+        """Whether this sidecar has ever seen its node with the data of a cluster."""
+        return self.configuration is not None or self.history.had_data
+
+    def has_lost_data(self, now: float) -> bool:
+        """Return whether this node had data, and now reports an empty Raft configuration or an empty log.
+
+        A node with a leader does not count, because it gets the data again. Neither does a node that keeps
+        its log in memory, and so begins without data at each start.
+        """
+        status = self.recent_status(now)
+        if status is None or status.log_in_memory or not self.had_data or self.node.has_leader:
+            return False
+        return self.node.opinion.has_no_members or status.last_log_index == status.snapshot_index == 0
+
+    @property
     def is_member(self) -> bool | None:
         """Whether this node is in the Raft configuration of the cluster. None if that is unknown."""
         if self.was_removed:
@@ -645,7 +663,7 @@ class ClusterState:
             self.reports.take(report, self.thresholds, now)
             self.mutes.take(report, self.expected, now)
             if report.assessment and report.assessment.history:
-                self.history.take_report(report.assessment.history, report.age, now)
+                self.history.take_report(report.reporter, report.assessment.history, report.age, now)
             if row := next((entry for entry in report.members if entry.peer == report.reporter), None):
                 reporter.add_own_report(row, now - report.age)
             self._take_answered_ports(report)
@@ -667,8 +685,18 @@ class ClusterState:
                 member.note_port_answered()
 
     def _take_other_report(self, other: OtherReport, now: float) -> None:
-        if other.peer in self.members:
-            self.identities.add_report(other.peer, other.report, now, node_up=self.node_up(now))
+        member, report = self.members.get(other.peer), other.report
+        if member is None:
+            return
+        self.identities.add_report(other.peer, report, now, node_up=self.node_up(now))
+        # A server that stores its id with its data has a new id after it has lost that data.
+        is_new_there = report.reporter not in self.members and report.address in {"", member.server.address}
+        if (
+            is_new_there
+            and report.assessment
+            and (report.reporter, Sign.NOT_JOINED) in report.assessment.signs
+        ):
+            member.emptied_at = now
 
     def _take_names(self, report: Report) -> None:
         """Add the host names and server names from a report. A Nomad server may know only its own name."""

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from raft_exporter import __version__
 from raft_exporter.cluster import readings
-from raft_exporter.cluster.evidence import Role, Suffrage
+from raft_exporter.cluster.evidence import Role, Sign, Suffrage
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.links import LinkState, observed_links
 from raft_exporter.cluster.member import age
@@ -31,7 +31,7 @@ from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.consequences import is_form, main_problem
 from raft_exporter.health.problems.folds import folds_of, repetitions
-from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
 from raft_exporter.health.voters.failure_tolerance import Quorum
 from raft_exporter.health.voters.standing import UNLISTED, Standing
@@ -195,6 +195,8 @@ class MemberView(Struct, frozen=True):
     """The time since the last contact, if the member is offline or this node is isolated. Else null."""
     starting: bool = False
     """Whether the server is known not to have finished starting."""
+    empty: bool = False
+    """Whether the server runs without any data, and has not joined the cluster again."""
 
     @property
     def is_not_counted(self) -> bool:
@@ -280,6 +282,8 @@ class CheckView(Struct, frozen=True):
     """
     alerted_seconds: float | None = None
     """The time since the problem began to alert. Null if it has not."""
+    alerts: tuple[OpenedAlert, ...] = ()
+    """Each alert that the problem has got, oldest first."""
     fold: str = ""
     """Whether a list of problems merges this problem into the entry of another one of the same incident.
 
@@ -412,7 +416,7 @@ def cluster_view(
     ``now`` is the time of the sidecar's monotonic clock, and ``wall`` the same moment as a Unix time.
     """
     names, checks = dict(state.names()), health or HealthChecks()
-    verdict = checks.verdict(state, now)
+    verdict, signs = checks.verdict(state, now), checks.signs(state, now)
     mutes = {
         mute.override.peer: OverrideView(IGNORE, mute.override.reason, mute.author, mute.until - now)
         for mute in state.mutes.active(now)
@@ -421,6 +425,7 @@ def cluster_view(
         replace(
             _with_standing(member_view(state, peer, name, now, wall), state, verdict),
             muted_by=mutes.get(peer),
+            empty=(peer, Sign.NOT_JOINED) in signs,
         )
         for peer, name in sorted(names.items(), key=itemgetter(1))
     )
@@ -479,7 +484,8 @@ def _health_view(
 
     def view(problem: Problem) -> CheckView:
         check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
-        alerted = fired.get(problem.key, problem).alerted_for(now)
+        recorded = fired.get(problem.key, problem)
+        alerted = recorded.alerted_for(now)
         return CheckView(
             check=check.name,
             severity=check.severity,
@@ -500,6 +506,7 @@ def _health_view(
             # If a problem ends and returns while its alert keeps firing, the alert is older than the problem.
             # So limit the alert's age to the problem's age.
             alerted_seconds=alerted and min(alerted, since),
+            alerts=recorded.alerts_until(now),
             fold=folds.get(problem.key, ""),
             repeats_cause=problem.key in repeated,
         )

@@ -24,11 +24,11 @@ from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.connections import BLOCKED
+from raft_exporter.health.checks.connections import OF_NETWORK
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
-from raft_exporter.health.checks.node import NODE_ISOLATED, NOT_INITIALIZED, TEST_ALERT
+from raft_exporter.health.checks.node import NODE_ISOLATED, SOURCE_DOWN, TEST_ALERT
 from raft_exporter.health.checks.quorum import (
     QUORUM_AT_RISK,
     QUORUM_LOST,
@@ -166,8 +166,8 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
         f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
     )
     latest = problem.latest and _with_count(problem.latest, verdict)
-    # Behind failed links, the voters still run, so none of them has to return.
-    lost = 0 if problem.cause is BLOCKED else len(problem.members)
+    # Behind a fault of the network, the voters still run, so none of them has to return.
+    lost = 0 if problem.cause in OF_NETWORK else len(problem.members)
     enough = enough_of(lost, needed=quorum.quorum - quorum.voters_online)
     return replace(problem, detail=" ".join(filter(None, (count, enough, problem.detail))), latest=latest)
 
@@ -306,12 +306,12 @@ def _as_suspicion(problem: Problem, state: ClusterState, summary: str, detail: s
 
 
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:
-    """Return the host name of a server that has never joined, and so has neither an id nor a name.
+    """Return the host name of a server that has no data, and so has neither an id nor a name.
 
     Without the host name, the alerts about several such servers would have the same labels, and only one
     would be sent.
     """
-    return sidecar.host if problem.cause is NOT_INITIALIZED else ""
+    return sidecar.host if problem.check is SOURCE_DOWN and sidecar.has_not_joined else ""
 
 
 def _also_missing(problem: Problem, state: ClusterState) -> str:
