@@ -242,6 +242,14 @@ def _paths() -> _Json:
                 security=_REPORTING,
             )
         },
+        "/api/v1/renew-token": {
+            "post": _operation(
+                "Renew the sidecar's token for Vault or OpenBao, which adds one entry to the Raft log.",
+                _PLAIN,
+                *(409, 503),
+                security=_CHANGING,
+            )
+        },
         "/api/v1/test-alert": {
             method: _operation(text, _PLAIN, security=_CHANGING)
             for method, text in (

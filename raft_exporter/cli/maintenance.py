@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.diagnosis.snapshots import checked_advice
 from raft_exporter.cli.duration import Duration
+from raft_exporter.cli.idle_clusters import IdleClusters
 from raft_exporter.cli.output import show
 from raft_exporter.cli.override import author_option, describe_sharing
 from raft_exporter.cli.restarted_servers import THIS_NODE, ServersBySystem, restarts_of
@@ -119,13 +120,14 @@ def start(
 
     began = time.monotonic()
     turns: dict[str, _Turn] = {}
+    idle = IdleClusters(sidecars.all() | clients)
     with ExitStack() as undo:
         # Reserve the restart in one system after the other, in the same order on each host. Otherwise, two
         # hosts could each hold one reservation, and wait for the other.
         for system, client in clients.items():
             left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
             turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
-            advice = _wait_for_turns(turns, agreeing, left)
+            advice = _wait_for_turns(turns, agreeing, left, idle)
             if not are_safe(advice.values()):
                 break
         else:
@@ -226,7 +228,7 @@ def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: Activ
 
 
 def _wait_for_turns(
-    turns: Mapping[str, _Turn], agreeing: Callable[[], ServersBySystem], patience: float
+    turns: Mapping[str, _Turn], agreeing: Callable[[], ServersBySystem], patience: float, idle: IdleClusters
 ) -> dict[str, RestartAdvice]:
     """Wait up to ``patience`` seconds until the restart is safe and reserved. Return each system's advice."""
 
@@ -236,7 +238,7 @@ def _wait_for_turns(
 
     def ask() -> dict[str, RestartAdvice]:
         others = {system: server.advice() for system, server in agreeing().items()}
-        return {system: advice_of(turn) for system, turn in turns.items()} | others
+        return idle.wake({system: advice_of(turn) for system, turn in turns.items()} | others)
 
     *_, last = turns.values()
     began = time.monotonic()

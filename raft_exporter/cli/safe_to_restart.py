@@ -12,6 +12,7 @@ import click
 from msgspec.structs import replace
 
 from raft_exporter.cli.duration import Duration
+from raft_exporter.cli.idle_clusters import IdleClusters
 from raft_exporter.cli.output import show
 from raft_exporter.cli.restarted_servers import (
     THIS_NODE,
@@ -71,10 +72,12 @@ def safe_to_restart(
     if not members and not choose:
         sidecars.forget_spare_urls()
 
+    idle = IdleClusters(sidecars.all() if patience else {})
+
     def ask() -> dict[str, RestartAdvice]:
         if choose and not members:
-            return next_advice(restarts_of_all_members(sidecars))
-        return next_advice(restarts_of(sidecars, members or [THIS_NODE]))
+            return idle.wake(next_advice(restarts_of_all_members(sidecars)))
+        return idle.wake(next_advice(restarts_of(sidecars, members or [THIS_NODE])))
 
     starting = (each.first_seconds_left() for each in sidecars.all().values())
     advice = wait_until_safe(ask, max(patience, *starting))

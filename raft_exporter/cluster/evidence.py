@@ -126,6 +126,10 @@ class Sign(StrEnum):
     """The member's disk has less free space than a snapshot needs."""
     TOKEN_REFUSED = "token_refused"  # noqa: S105
     """The member's server rejects its sidecar's token or login."""
+    GOSSIP_PORT_BLOCKED = "gossip_port_blocked"
+    """The member is online, but new TCP connections to its gossip port have stopped working."""
+    GOSSIP_PORT_UNTESTED = "gossip_port_untested"
+    """The member is online, but the sidecar does not know its gossip port, or has never reached it."""
 
 
 class ObservationKind(StrEnum):

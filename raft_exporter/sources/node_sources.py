@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from functools import partial
 from typing import Final
 
@@ -44,6 +44,7 @@ from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api.adapter import NO_SETTING, Adapter, OptionalHint, Product
 from raft_exporter.sources.node_api.client import TokenFile, socket_of
 from raft_exporter.sources.node_api.finder import NO_SERVER, Finder
+from raft_exporter.sources.node_api.gossip_ports import GossipPorts, Targets, gossip_targets
 from raft_exporter.sources.node_api.metrics_endpoint import PrometheusTelemetry
 from raft_exporter.sources.node_api.metrics_summary import Requests
 from raft_exporter.sources.node_api.pace import Situation
@@ -106,6 +107,7 @@ class NodeSources:
         self._api: NodeSource | None = None
         self.write_probe: WriteProbe | None = None
         """The write probe, or None if it is off."""
+        self.gossip_ports = GossipPorts(self._gossip_targets)
         self._prometheus: PrometheusTelemetry | None = None
         self._clients = Tasks()
         self._clients_use: object = None
@@ -236,6 +238,10 @@ class NodeSources:
     def token_ends_in(self) -> float | None:
         """Seconds until the token expires, if that is soon and it can't be renewed. Otherwise None."""
         return None if self._api is None else self._api.keeper.ends_in
+
+    def token_renewal(self) -> Callable[[], Awaitable[None]] | None:
+        """Return the function that renews the sidecar's token now. None if the system has no renewal."""
+        return self._api.keeper.renew_now if self._api and class_of(self.kind).renews_token else None
 
     @property
     def certificate(self) -> Certificate | None:
@@ -374,6 +380,7 @@ class NodeSources:
             self._clients.start("node API", self._api.run)
             self._clients.start("token", self._api.keep_token)
             self._clients.start("new connections", self._api.test_new_connections)
+            self._clients.start("gossip ports", self.gossip_ports.run)
             if probe := self.write_probe:
                 run = partial(self._api.probe_writes, probe, lambda: self._state.node.leader_id)
                 self._clients.start("write probe", run)
@@ -392,6 +399,10 @@ class NodeSources:
                 clock=self._now,
             )
             self._clients.start("node metrics", self._prometheus.run)
+
+    def _gossip_targets(self) -> Targets:
+        adapter = self._adapter
+        return gossip_targets(self._state, adapter.gossip_ports) if adapter and adapter.has_gossip else {}
 
     def _situation(self) -> Situation:
         now, probe = self._now(), self.write_probe

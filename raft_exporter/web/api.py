@@ -19,7 +19,7 @@ from raft_exporter.config import Config
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.history.write_periods import WritePeriod
-from raft_exporter.runtime.errors import RaftExporterError, StoreError
+from raft_exporter.runtime.errors import NodeError, RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
@@ -89,6 +89,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     mutes: Callable[[], Sequence[Override]] = tuple
     """Returns the overrides that only other sidecars have."""
     own_url: Callable[[], str] = str
+    token_renewal: Callable[[], Callable[[], Awaitable[None]] | None] = lambda: None
+    """Returns the function that renews the sidecar's token for its server. None if the system has none."""
 
 
 LAST_NUMBER: Final = 2**63 - 1
@@ -142,6 +144,7 @@ class Handlers:
             web.get("/api/v1/uptime", self._uptime),
             web.get("/api/v1/safe-to-restart", self._safe_to_restart),
             web.get("/api/v1/safe-to-restart/{peer:[^/]*}", self._safe_to_restart),
+            web.post("/api/v1/renew-token", self._renew_token),
             web.get("/api/v1/configuration", self._configuration),
             web.post("/api/v1/test-alert", self._test_alert),
             web.delete("/api/v1/test-alert", self._test_alert),
@@ -240,6 +243,16 @@ class Handlers:
         if fails and not advice.safe:
             response.set_status(web.HTTPConflict.status_code)
         return response
+
+    async def _renew_token(self, request: web.Request) -> web.Response:
+        self._access.check_change(request)
+        if (renew := self._parts.token_renewal()) is None:
+            raise web.HTTPConflict(reason="only the sidecars of Vault and OpenBao renew their token")
+        try:
+            await renew()
+        except NodeError as error:
+            raise web.HTTPServiceUnavailable(reason=one_line(str(error))) from error
+        return web.Response(text="ok\n")
 
     async def _configuration(self, _: web.Request) -> web.Response:
         config = msgspec.to_builtins(self._parts.configuration())

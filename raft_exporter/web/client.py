@@ -236,6 +236,10 @@ class SidecarClient:
                 clients[peer] = SidecarClient(f"{scheme}://{group.targets[0]}", credentials, tls)
         return clients
 
+    def renew_token(self) -> None:
+        """Let the sidecar renew its token for Vault or OpenBao, which adds one entry to the Raft log."""
+        self._fetch("POST", "/api/v1/renew-token")
+
     def start_test_alert(self) -> None:
         """Raise the test alert."""
         self._fetch("POST", "/api/v1/test-alert")

@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 from msgspec.structs import replace
@@ -14,7 +15,7 @@ from raft_exporter.views.times import local_time
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import printed, run
 from tests.cli.conftest import AT, Clock
-from tests.web.fake_sidecar import FakeSidecar, cluster, member
+from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 
 START = ("maintenance", "start", "n2", "--author", "ann", "--for", "20m", "--wait", "5m")
 
@@ -173,3 +174,16 @@ def test_it_needs_the_reservation_and_waits_for_that_in_any_case(
     result = run(*START, "--wait", "0s")
     assert (result.exit_code, len(active(sidecar))) == (code, 1 - code)
     assert ("- The restart is not reserved." in result.stdout) == bool(code)
+
+
+def test_a_maintenance_in_an_idle_cluster_lets_the_sidecar_renew_its_token(clock, monkeypatch):
+    renew, safe, app = AsyncMock(), FakeSidecar.restart_advice, FakeSidecar.app
+
+    def advice(self, peer):
+        return replace(safe(self, peer), safe=renew.called, needs_write=not renew.called)
+
+    monkeypatch.setattr(FakeSidecar, "restart_advice", advice)
+    monkeypatch.setattr(FakeSidecar, "app", lambda self: app(self, token_renewal=lambda: renew))
+    with FakeSidecar() as sidecar:
+        assert run(*START, "--url", sidecar.url, RAFT_EXPORTER_TOKEN=TOKEN).exit_code == 0
+    renew.assert_awaited_once()

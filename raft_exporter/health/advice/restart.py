@@ -20,6 +20,7 @@ from raft_exporter.health.advice.restart_proofs import (
     OF_REPAIR,
     OF_RUNNING_SERVER,
     OF_WORKING_VOTER,
+    assumptions_about_server,
     never_sees_leader,
 )
 from raft_exporter.health.advice.restart_question import RestartQuestion, first_with
@@ -333,4 +334,5 @@ class _Restart(RestartQuestion):
         of_leader = _NO_LEADER_SOURCE if never_sees_leader(self) else ""
         of_others = VoterProofs(self).assumptions(counting_voters(self))
         of_snapshots = "" if self._are_snapshots_read() else UNREAD_SNAPSHOTS.format(member=self.name)
-        return joined(unchecked_links(self), of_leader, *of_others, of_snapshots)
+        of_server = assumptions_about_server(self)
+        return joined(unchecked_links(self), of_leader, *of_others, *of_server, of_snapshots)

@@ -82,6 +82,36 @@ def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
         yield f"The name server is failing on {where}. A server that restarts can't reconnect."
 
 
+def _can_join_gossip(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that new TCP connections reach the gossip ports, to and from the server. It needs them to join.
+
+    A running server gossips over UDP, so nothing else shows a blocked port.
+    """
+    if not asked.is_repair and (links := _gossip_links(asked, Sign.GOSSIP_PORT_BLOCKED)):
+        port = asked.health.sidecar.profile.gossip_port
+        yield f"New TCP connections to {port} fail {links}. Open it, or a restarted server may not rejoin."
+
+
+def assumptions_about_server(asked: RestartQuestion) -> Iterator[str]:
+    """Yield what a yes assumes about the return of a running server, because a proof is missing or old."""
+    if asked.health.sidecar.auto_unseal:
+        yield "The last test of auto-unseal can be ten minutes old, so this assumes that it still works."
+    if links := _gossip_links(asked, Sign.GOSSIP_PORT_UNTESTED):
+        port = asked.health.sidecar.profile.gossip_port
+        yield f"No test has reached {port} {links}, so this assumes that it is open for TCP."
+
+
+def _gossip_links(asked: RestartQuestion, sign: Sign) -> str:
+    """Return the links with this sign between the server and the voters that run, as in "from n1 to n2"."""
+    state, signs = asked.state, asked.health.signs(asked.state, asked.now)
+    running = [other for other in asked.others if not asked.verdict.vote.is_down(other)]
+    targets = [other for other in running if asked.peer in signs.get((other, sign), ())]
+    sources = [other for other in running if other in signs.get((asked.peer, sign), ())]
+    outgoing = f"from {asked.name} to {state.names_of(targets)}" if targets else ""
+    incoming = f"from {state.names_of(sources)} to {asked.name}" if sources else ""
+    return ", and ".join(filter(None, (outgoing, incoming)))
+
+
 def _may_stop_leading(asked: RestartQuestion) -> Iterator[str]:
     """Prove that the server is not a leader with a loopback address.
 
@@ -181,6 +211,7 @@ OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (
     _can_come_back,
     _is_not_removed,
     _can_find_members,
+    _can_join_gossip,
     _may_stop_leading,
 )
 """The proofs about the server itself. A server that is down needs none of them."""

@@ -49,6 +49,8 @@ class SidecarStatus(Struct, frozen=True):
     """The sidecar's own certificates and CAs."""
     api_sign: Sign | None = None
     """The fault that requests to the node's API show, such as an expired certificate. None without one."""
+    gossip_signs: tuple[tuple[str, Sign], ...] = ()
+    """The other voters whose gossip port is blocked or untested from this host, each with that sign."""
     unix_time: float = 0.0
     node_error: str = ""
     """Why the API of the node does not report its state, or an empty text."""

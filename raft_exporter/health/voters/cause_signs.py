@@ -62,6 +62,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
     )
     yield from ((voter_input.own_id or "", sign) for sign in of_node if sign)
     yield from ((peer, Sign.NOT_JOINED) for peer in sorted(voter_input.emptied))
+    yield from sidecar.gossip_signs
     yield from ((peer, Sign.NEEDS_SNAPSHOT) for peer in trends.log.needing_snapshot)
     for peer, member in voter_input.members.items():
         if member.probe_sign:

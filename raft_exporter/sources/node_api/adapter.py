@@ -202,6 +202,9 @@ class Adapter(ABC):
     )
     """What to do if the Raft port answers with another protocol."""
 
+    has_gossip: ClassVar[bool] = False
+    """Whether a server that starts must join the gossip of the others."""
+
     answers_only_members: ClassVar[bool] = False
     """Whether the Raft port admits only cluster members. The sidecar then uses the TLS probe."""
     logs_empty_connections: ClassVar[bool] = False
@@ -295,6 +298,8 @@ class Adapter(ABC):
         """The directory with the folder ``raft``, as the node reports it."""
         self.raft_requires_tls = False
         """Whether the node reports that its Raft port refuses connections without TLS."""
+        self.gossip_ports: Mapping[str, int] = {}
+        """The gossip port of each server, by id, as far as the node reports them."""
         self.product = Product()
         self.summary = MetricsSummary()
         """What the server's in-memory metrics show, for ``doctor``."""

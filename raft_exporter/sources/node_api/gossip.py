@@ -71,6 +71,7 @@ class GossipMember(Struct, frozen=True, rename="pascal"):
 
     name: RaftAddress = ""
     addr: RaftAddress | None = None
+    port: Annotated[int, Meta(ge=0, le=65535)] = 0
     status: int | str = ""
     tags: Tags | None = None
 
@@ -104,6 +105,7 @@ class Gossip:
     def __init__(self, query: str, permission: str) -> None:
         self._path, self._permission = MEMBERS + query, permission
         self._members: Sequence[GossipMember] = ()
+        self._ports: dict[str, int] = {}
         self._wait = 0
         self.hint = ""
         """Why the agent does not report its gossip members, or an empty text."""
@@ -145,6 +147,17 @@ class Gossip:
         alive_last = sorted(self._members, key=lambda member: member.status in _ALIVE)
         named = (member for member in alive_last if is_text(member.name, _MAX_NAME))
         return {member.known_tags.id: member.name for member in named if member.known_tags.id}
+
+    def ports(self, own: GossipMember, servers: Sequence[Server]) -> dict[str, int]:
+        """Return the gossip port of each of the ``servers``, by id.
+
+        A server that the agent has never listed, as for a token without that permission, gets ``own``'s port.
+        """
+        listed = {each.known_tags.id: each.port for each in self._members if each.status in _ALIVE}
+        self._ports = {
+            server.id: listed.get(server.id) or self._ports.get(server.id, own.port) for server in servers
+        }
+        return self._ports
 
     def opinion(self, own: GossipMember, servers: Sequence[Server]) -> ServerOpinion:
         """Return what the gossip says about the servers of this cluster, such as which have failed or moved.

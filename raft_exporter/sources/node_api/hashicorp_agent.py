@@ -143,6 +143,7 @@ class Agent(Adapter):
     The configured HeartbeatTimeout and node id apply until the agent reports its own.
     """
 
+    has_gossip = True
     whoami_path = "/v1/acl/token/self?stale=true"
     raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
     exports = Adapter.exports | {
@@ -275,6 +276,7 @@ class Agent(Adapter):
         if own is not None:
             if self._polls_with_leader:
                 await self._gossip.update(api)
+                self.gossip_ports = self._gossip.ports(own.member, self._servers)
             opinion = replace(
                 self._gossip.opinion(own.member, self._servers),
                 version=version_or_empty(own.version),

@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.json import Decoder
 
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import LoginConfig
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
@@ -34,6 +35,8 @@ _INTERVAL: Final = 5.0
 """Seconds between two checks whether the token has changed, or is due for renewal."""
 _RETRY: Final = 15.0
 """Seconds until the next attempt after a failed renewal or login."""
+_ON_REQUEST: Final = 2.0
+"""The timeout of a renewal that a command has asked for, and the least seconds between two of them."""
 _SOON: Final = 3 * 86400.0
 _SHARE: Final = 0.1
 """The two limits for a token that expires soon: its remaining time must be below both.
@@ -93,6 +96,8 @@ class TokenKeeper:
         self._due = 0.0
         self._ends_at: float | None = None
         self._lifetime = 0.0
+        self._requested_at = NEVER
+        self._request_error = ""
         self.login: Secret | None = None
         """The token that the last login returned. None before a login, or if the server refuses it."""
         self.refusal = ""
@@ -129,6 +134,33 @@ class TokenKeeper:
                 except NodeError as error:
                     self._failed(str(error))
             await asyncio.sleep(_INTERVAL)
+
+    async def renew_now(self) -> None:
+        """Renew the token in use, which adds one entry to the Raft log. NodeError if that fails.
+
+        A call that follows another one within ``_ON_REQUEST`` sends nothing, and has the last known result.
+        """
+        now = asyncio.get_running_loop().time()
+        if now - self._requested_at >= _ON_REQUEST:
+            self._requested_at = now
+            self._request_error = await self._why_not_renewed()
+        if self._request_error:
+            raise NodeError("status", f"{_RENEW}: {self._request_error}")
+
+    async def _why_not_renewed(self) -> str:
+        if (token := self._configured()) is None:
+            return "the sidecar has no token"
+        try:
+            async with asyncio.timeout(_ON_REQUEST):
+                api = (await self._connect(_ON_REQUEST, token)).without(NO_FORWARDING)
+                status = (await api.post(_RENEW, {})).status
+        except TimeoutError:
+            return f"no answer within {_ON_REQUEST:g} s"
+        except NodeError as error:
+            return str(error).removeprefix(f"{_RENEW}: ")
+        if status in _REFUSED:
+            return f"status {status}: the sidecar's token is not renewable, or lacks this permission"
+        return "" if status == HTTPStatus.OK else f"expected status 200, got {status}"
 
     def refused(self) -> None:
         """Log in again, because the server refuses the token of the login."""

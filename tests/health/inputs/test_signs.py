@@ -16,6 +16,8 @@ def test_only_the_signs_that_need_more_evidence_have_no_row():
         Sign.NO_ROOM_FOR_SNAPSHOT,
         Sign.TOKEN_REFUSED,
         Sign.NAME_SERVER_FAILS,
+        Sign.GOSSIP_PORT_BLOCKED,
+        Sign.GOSSIP_PORT_UNTESTED,
     }
 
 

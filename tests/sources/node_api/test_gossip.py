@@ -1,11 +1,14 @@
 """What Consul and Nomad know besides Raft."""
 
+from unittest.mock import AsyncMock, Mock
+
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, ServerOpinion
+from raft_exporter.cluster.evidence import Configuration, Server, ServerOpinion
+from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.adapter import FULL_POLL_EVERY, OptionalHint
-from raft_exporter.sources.node_api.gossip import MEMBERS
+from raft_exporter.sources.node_api.gossip import MEMBERS, Gossip, GossipMember
 from tests.sources.node_api.agent_answers import CONFIGURATION, CONSUL, NOMAD, SELF
 from tests.sources.node_api.fake import asking, denied, returns
 from tests.sources.node_api.gossip_answers import both, gossip, opinion, own_member
@@ -90,3 +93,11 @@ async def test_a_server_without_members_has_not_formed_a_cluster(system):
     )
     assert poll.of(ServerOpinion)[0].has_no_members
     assert not poll.hints
+
+
+async def test_a_server_that_the_gossip_does_not_list_has_the_port_of_this_one():
+    listed = b'[{"Addr": "10.0.0.2", "Port": 9301, "Status": 1, "Tags": {"id": "a", "port": "8300"}}]'
+    api = Mock(timeout=1.0, get=AsyncMock(return_value=HttpAnswer(200, "application/json", listed)))
+    found, servers = Gossip("", ""), [Server("a", "10.0.0.2:8300"), Server("b", "10.0.0.3:8300")]
+    await found.update(api)
+    assert found.ports(GossipMember(port=8301), servers) == {"a": 9301, "b": 8301}

@@ -85,3 +85,41 @@ async def test_a_token_is_renewed_after_half_of_its_time(monkeypatch):
     with pytest.raises(asyncio.CancelledError):
         await keeper_with(LoginConfig(), api, token).run()
     assert renewed_at == [0, 300, 600]
+
+
+def renewing(*answers, token=Secret("t")):  # noqa: B008
+    api = Mock(post=AsyncMock(side_effect=answers))
+    keeper = keeper_with(LoginConfig(), api)
+    keeper._configured = lambda: token
+    return keeper, api
+
+
+async def test_a_command_gets_at_most_one_renewal_in_two_seconds():
+    keeper, api = renewing(GRANTED, GRANTED)
+    await asyncio.gather(*(keeper.renew_now() for _ in range(5)))
+    api.post.assert_awaited_once_with("/v1/auth/token/renew-self", {})
+    keeper._requested_at -= 2
+    await keeper.renew_now()
+    assert api.post.await_count == 2
+
+
+@pytest.mark.parametrize(
+    ("answer", "why"),
+    [
+        (HttpAnswer(400, "application/json", b"{}"), "not renewable"),
+        (HttpAnswer(503, "application/json", b"{}"), "got 503"),
+        (NodeError("refused", "connection refused"), "connection refused"),
+        (TimeoutError(), "no answer within 2 s"),
+    ],
+)
+async def test_a_command_learns_why_the_renewal_fails(answer, why):
+    keeper, _ = renewing(answer)
+    for _ in range(2):
+        with pytest.raises(NodeError, match=why):
+            await keeper.renew_now()
+
+
+async def test_without_a_token_nothing_is_renewed():
+    keeper, _ = renewing(token=None)
+    with pytest.raises(NodeError, match="has no token"):
+        await keeper.renew_now()
