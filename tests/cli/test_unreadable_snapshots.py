@@ -5,7 +5,6 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.diagnosis import snapshots
 from tests.cli.commands import run
-from tests.cli.test_maintenance import clock  # noqa: F401
 from tests.web.fake_sidecar import FakeSidecar, offline_check
 
 pytestmark = pytest.mark.usefixtures("clock")

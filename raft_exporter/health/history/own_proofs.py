@@ -6,8 +6,8 @@ The proofs go into the report. ``advice/voter_proofs.py`` weighs them.
 from __future__ import annotations
 
 from raft_exporter.cluster.evidence import NodeStatus, ReportedProofs, Role, WriteProbeState
-from raft_exporter.cluster.member import age
-from raft_exporter.cluster.state import ClusterState
+from raft_exporter.cluster.member import Member, age
+from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.states import NEVER
 
 
@@ -20,20 +20,20 @@ class OwnProofs:
         self._status: NodeStatus | None = None
         self.snapshots_unread = False
 
-    def update(
-        self, state: ClusterState, probe: WriteProbeState | None, stuck_since: float | None, now: float
-    ) -> None:
-        """Record the present evidence. ``stuck_since`` is since when entries wait for the state machine."""
-        node, own, status = state.node, state.own, state.recent_status(now)
-        is_stopped = state.is_own_node_sealed(now) or state.is_api_closed
-        self._stopped_at = now if is_stopped else max(self._stopped_at, own.stopped_at if own else NEVER)
+    def add_stop(self, at: float) -> None:
+        """Record a time at which the server was stopped or sealed."""
+        self._stopped_at = max(self._stopped_at, at)
+
+    def add_probe(self, probe: WriteProbeState | None, now: float) -> None:
+        """Record the state of the write probe. A write that works is a served request."""
         if probe is not None and probe.worked is not None:
             self._served_at = max(self._served_at, now - probe.worked)
-        if status is None or own is None:
-            return
+
+    def add_status(self, status: NodeStatus, node: Node, own: Member, applies_until: float) -> None:
+        """Record a recent status. Since ``applies_until``, entries wait for the state machine."""
         self._sees_entries |= None not in {status.applied_index, status.log_index}
         if status.applied_index is not None:
-            self._entry_at = min(own.log_grew_after, node.applied_at, stuck_since or now)
+            self._entry_at = min(own.log_grew_after, node.applied_at, applies_until)
         self._tests_requests = status.tests_requests
         leads = status.role is Role.LEADER and not status.standby and node.unserved_since is None
         if status.tests_requests and (leads or self._has_forwarded(status)):

@@ -162,7 +162,7 @@ class Trends:
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
         self.state_machine.update(pending, applied, now)
         self.proofs.snapshots_unread = sidecar.snapshots_unread
-        self.proofs.update(state, sidecar.write_probe, self.state_machine.stuck_since, now)
+        self._update_proofs(state, sidecar, now)
         if sidecar.profile.raft_uses_api_certificate:
             has_leader = status is not None and state.node.has_leader
             self.certificate_change = self._certificates.change(
@@ -190,6 +190,14 @@ class Trends:
         )
         if self.steps.is_due(now):
             self._update_steps(state, leader.id, now)
+
+    def _update_proofs(self, state: ClusterState, sidecar: SidecarStatus, now: float) -> None:
+        own, status = state.own, state.recent_status(now)
+        is_stopped = state.is_own_node_sealed(now) or state.is_api_closed
+        self.proofs.add_stop(now if is_stopped or own is None else own.stopped_at)
+        self.proofs.add_probe(sidecar.write_probe, now)
+        if own is not None and status is not None:
+            self.proofs.add_status(status, state.node, own, self.state_machine.stuck_since or now)
 
     def _update_commits(self, state: ClusterState, now: float) -> None:
         """Update ``slow_commits``.
