@@ -20,11 +20,14 @@ one. One of three voters that can't open connections must page.
 
 With ``--family bad-times``, a seed stands for one of these: outages or slow writes that come and go for
 twelve minutes, writes that always take about 5 s, a revoked token in a busy cluster whose leader may then
-hang, or a firewall that spares the open connections. Without a token, a secured server shows only its commit
-index, and perhaps its leader. A page is then due after a minute without a commit.
+hang, or a firewall that spares the open connections. Without a token, a secured server shows only its
+indexes, and perhaps its leader. A page is then due after a minute without a commit.
 
 With ``--family in-turn``, the leaders hang or freeze one after the other. With ``--family worsening``, a
 firewall spares the open connections, and writes stop later for another reason.
+
+With ``--family data``, a busy leader is cut off, paused or restarted, and keeps entries that are not
+committed. Meanwhile, other servers restart, sidecars lose their store, and reports come late.
 
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
@@ -50,6 +53,7 @@ notice a change. The rules:
   the counter of blocked seconds, and the periods of ``report``. Writes of 2 to 5 s may count as blocked in
   the last two. Outages that are less than 10 s apart may be stated as one.
 * While a leader commits, no sidecar has a ``peers.json``, or reports the quorum as lost.
+* No sidecar reports lost data, unless a committed entry was lost.
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.
 * No yes for a working voter relies on a voter that has dropped out in the last 30 s, or 90 s after three

@@ -28,6 +28,7 @@ from bench.shared.simulator.world import World
 from bench.shared.summary import finish, table
 from bench.simulation.advice import wrong_advice
 from bench.simulation.figures import wrong_figures
+from bench.simulation.lost_data import false_data_losses
 from bench.simulation.needed import watched_for
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import wrong_notifications
@@ -93,7 +94,7 @@ def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answer
 
 def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
-    judges = _wrong_states, wrong_advice, wrong_notifications, wrong_figures
+    judges = _wrong_states, wrong_advice, wrong_notifications, wrong_figures, false_data_losses
     return [violation for judge in judges for violation in judge(world, history)]
 
 

@@ -10,7 +10,7 @@ from msgspec import to_builtins
 from msgspec.structs import replace
 
 from bench.shared.simulator.raft import History
-from bench.shared.simulator.sidecars import Sidecar, Simulation, StateHistory
+from bench.shared.simulator.sidecars import Kept, Sidecar, Simulation, StateHistory
 from bench.shared.simulator.spans import Spans
 from bench.shared.simulator.world import World
 from bench.simulation.write_probe import SimulatedWriteProbe
@@ -18,6 +18,7 @@ from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
 from lab.judges import claims
 from lab.judges.durations import Age
 from raft_exporter.cluster.evidence import (
+    ClusterIdentity,
     Configuration,
     Evidence,
     HeartbeatsAnswered,
@@ -32,7 +33,6 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
 )
 from raft_exporter.cluster.override import IGNORE, Override
-from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.leader import RECURRING
@@ -52,7 +52,14 @@ INTERVAL: Final = 0.5
 OWN_WRITES: Final = "failed writes through its own server"
 _LOW_DISK: Final = 100 << 20
 _FREE_DISK: Final = 100 << 30
-_FROM_API: Final = (Configuration, HeartbeatsAnswered, LeaderChanged, NodeStatus, RoleChanged)
+_FROM_API: Final = (
+    ClusterIdentity,
+    Configuration,
+    HeartbeatsAnswered,
+    LeaderChanged,
+    NodeStatus,
+    RoleChanged,
+)
 """The evidence that a sidecar lacks while the API of its node is closed."""
 
 
@@ -172,13 +179,13 @@ class _Simulation(Simulation):
         self.planned = dict(world.script.maintenances)
         """The maintenances that have not started yet."""
 
-    def new_sidecar(self, node: str, now: float, ends: float, kept: tuple[Memory, float] | None) -> Sidecar:
+    def new_sidecar(self, node: str, now: float, ends: float, kept: Kept | None) -> Sidecar:
         return _Sidecar(self, node, now, ends, kept)
 
 
 class _Sidecar(Sidecar):
     def __init__(
-        self, simulation: _Simulation, node: str, now: float, ends: float, kept: tuple[Memory, float] | None
+        self, simulation: _Simulation, node: str, now: float, ends: float, kept: Kept | None
     ) -> None:
         self._health = HealthChecks()
         self._unserved_since: float | None = None
@@ -292,7 +299,7 @@ class _Sidecar(Sidecar):
             self._observed_by_polls(evidence, now)
             return
         if isinstance(evidence, ProbeResult) and evidence.round_trip and evidence.kind is ProbeKind.RAFT:
-            term, (index, _) = self.raft.state(evidence.peer, now).term, self.raft.log(evidence.peer, now)
+            term, index = self.raft.state(evidence.peer, now).term, self.raft.indexes(evidence.peer, now).last
             evidence = replace(evidence, term=term, last_log_index=index)
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
             other = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
@@ -309,13 +316,19 @@ class _Sidecar(Sidecar):
             self._send_request(now, leads=evidence.role is Role.LEADER)
         elif isinstance(evidence, NodeStatus):
             super()._observed(self._without_token(evidence, now), now)
-        elif has_token and not isinstance(evidence, HeartbeatsAnswered):
+        elif isinstance(evidence, ClusterIdentity) or (
+            has_token and not isinstance(evidence, HeartbeatsAnswered)
+        ):
             super()._observed(evidence, now)
 
     def _without_token(self, status: NodeStatus, now: float) -> NodeStatus:
-        """Return the commit index, as on Vault, or the leader and the last commit's age, as on Nomad."""
+        """Return the indexes, as on Vault, or the leader and the last commit's age, as on Nomad."""
         if not self.world.script.names_leader:
-            return NodeStatus(Role.UNKNOWN, commit_index=status.commit_index, heartbeats=False)
+            last, applied = (
+                status.last_log_index,
+                status.commit_index,
+            )  # a restart keeps Vault's applied index
+            return NodeStatus(Role.UNKNOWN, last_log_index=last, applied_index=applied, heartbeats=False)
         return NodeStatus(
             status.role,
             leader_id=status.leader_id,

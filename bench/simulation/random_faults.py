@@ -72,6 +72,8 @@ class FaultKind(StrEnum):
     SPARING_FIREWALL = "firewall for new connections"
     SECURED = "the servers show little without a token, and each probe connects anew"
     NAMES_LEADER = "the servers name their leader without a token"
+    PENDING_WRITES = "a leader that loses its majority has 60 writes pending"
+    RESETS_APPLIED = "a restart resets the applied index"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -79,6 +81,7 @@ _SETTINGS: Final = {
     *(FaultKind.THREE_VOTERS, FaultKind.NON_VOTERS, FaultKind.NO_REPORTS, FaultKind.PLAIN_SIDECAR),
     *(FaultKind.WRITES, FaultKind.WRITE_PROBE, FaultKind.NO_STORE, FaultKind.RESTART_TIME),
     *(FaultKind.SHARED_OVERRIDES, FaultKind.ONLY_SIDECAR, FaultKind.SECURED, FaultKind.NAMES_LEADER),
+    *(FaultKind.PENDING_WRITES, FaultKind.RESETS_APPLIED),
 }
 """What holds for the whole simulation."""
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
@@ -122,6 +125,13 @@ _FIELDS: Final = {
     FaultKind.FREEZE_SIDECAR: "sidecar_frozen",
 }
 """The faults that are only a list of times in the script."""
+_FLAGS: Final = {
+    FaultKind.SHARED_OVERRIDES: "shares_overrides",
+    FaultKind.SECURED: "is_secured",
+    FaultKind.NAMES_LEADER: "names_leader",
+    FaultKind.RESETS_APPLIED: "resets_applied",
+}
+"""The settings that only turn something on in the script."""
 
 
 class Bursts(NamedTuple):
@@ -384,12 +394,10 @@ def _add_setting(script: Script, fault: Fault) -> None:
             script.has_store = False
         case FaultKind.RESTART_TIME:
             script.restart_time = RESTART_TIME
-        case FaultKind.SHARED_OVERRIDES:
-            script.shares_overrides = True
-        case FaultKind.SECURED:
-            script.is_secured = True
-        case FaultKind.NAMES_LEADER:
-            script.names_leader = True
+        case FaultKind.PENDING_WRITES:
+            script.pending_writes = 60
+        case _:
+            setattr(script, _FLAGS[fault.kind], True)
 
 
 def _add_failure(script: Script, fault: Fault) -> None:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.script import NODES, Service
 from bench.simulation.bad_time_scenarios import bad_time_scenario
+from bench.simulation.data_scenarios import data_scenario
 from bench.simulation.firewall_scenarios import firewall_scenario
 from bench.simulation.incident_scenarios import in_turn_scenario, worsening_scenario
 from bench.simulation.random_faults import (
@@ -45,6 +46,7 @@ FAMILIES: Final = {
     "bad-times": bad_time_scenario,
     "in-turn": in_turn_scenario,
     "worsening": worsening_scenario,
+    "data": data_scenario,
 }
 """The scenarios besides the usual ones. A seed stands for another scenario in each family."""
 

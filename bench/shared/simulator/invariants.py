@@ -26,6 +26,7 @@ class Invariant(StrEnum):
     TWO_RESERVATIONS = "two maintenances may begin at the same time"
     FALSE_RECOVERY = "a recovery plan has a file while a leader commits"
     FALSE_QUORUM_LOST = "a sidecar reports a lost quorum while a leader commits"
+    FALSE_DATA_LOSS = "a sidecar reports lost data although no committed entry was lost"
     CONTRADICTION = "a text contradicts the evidence beside it, or denies writes while a leader commits"
     DISAGREEMENT = "sidecars with the same reports disagree"
     NO_PERMISSION = "a healthy cluster gets no yes for a restart"

@@ -2,7 +2,8 @@
 
 It follows hashicorp/raft v1.7: heartbeats every H/10 to H/5 with a timeout of 10 s, backoff after failures,
 elections with pre-vote after H to 2 H without contact, and a leader that steps down after H/2 without a
-majority. The leader copies its log to each follower that it reaches. Elections do not compare the logs.
+majority. The leader copies its log to each follower that it reaches. Elections do not compare the logs,
+so the winner counts as having each entry that was committed before.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import heapq
 import random
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Final, NamedTuple
 
 from bench.shared.simulator.script import NEVER, NODES, PAIRS, H, Kind, Service
@@ -27,6 +28,8 @@ _BACKOFF: Final = 0.01
 ``failureWait``)."""
 STEP: Final = 0.25
 """Seconds between two copies of the log."""
+_ROTATION: Final = 100.0
+"""Seconds between two new keys in the cluster's identity."""
 
 
 class RaftState(NamedTuple):
@@ -36,6 +39,24 @@ class RaftState(NamedTuple):
     role: Role
     term: int
     leader: str
+
+
+class Indexes(NamedTuple):
+    """The indexes that a node reports about itself."""
+
+    last: int
+    committed: int
+    applied: int
+
+
+class Unsettled(NamedTuple):
+    """The nodes that no committing leader has reached since their restart, or since they lost their majority.
+
+    The ``restarted`` ones have applied nothing yet. ``pending`` has the entries that a leader stored in vain.
+    """
+
+    restarted: frozenset[str]
+    pending: dict[str, int]
 
 
 @dataclass(slots=True)
@@ -53,6 +74,47 @@ class History:
     """For each ``STEP``: the last index and the commit index of each node."""
     committing: list[str] = field(default_factory=list)
     """For each ``STEP``: the leader that can commit an entry, or an empty text."""
+
+    unsettled: list[Unsettled] = field(default_factory=list)
+    """For each ``STEP``."""
+    lost_at: float = NEVER
+    """When committed entries were lost. Raft itself never loses any: see :meth:`with_loss`."""
+    replaced_at: float = NEVER
+    """When the data of another cluster replaced that of this one."""
+    _inherited: dict[float, int] = field(default_factory=dict, init=False)
+
+    def indexes(self, node: str, at: float) -> Indexes:
+        """Return what a node reports about its log at a time."""
+        (last, committed), state = self.log(node, at), self.state(node, at)
+        restarted, pending = self.unsettled[min(int(at / STEP), len(self.unsettled) - 1)]
+        if state.role is Role.LEADER and not state.at < self.lost_at <= at:
+            last = max(last, self._committed_before(state.at))
+        return Indexes(last + pending.get(node, 0), committed, 0 if node in restarted else committed)
+
+    def _committed_before(self, at: float) -> int:
+        """Return the highest index that was committed before a time, and is not lost."""
+        if at not in self._inherited:
+            steps = self.logs[int(self.lost_at / STEP) if self.lost_at <= at else 0 : int(at / STEP) + 1]
+            self._inherited[at] = max(committed for logs in steps for _, committed in logs.values())
+        return self._inherited[at]
+
+    def with_loss(self, at: float, entries: int, *, is_replaced: bool = False) -> History:
+        """Return a history in which all nodes lose their last committed entries at a time.
+
+        With ``is_replaced``, the data then has the identity of another cluster.
+        """
+        step = int(at / STEP)
+        shorter = [
+            {node: (last - entries, committed - entries) for node, (last, committed) in each.items()}
+            for each in self.logs[step:]
+        ]
+        replaced_at = step * STEP if is_replaced else NEVER
+        return replace(self, logs=self.logs[:step] + shorter, lost_at=step * STEP, replaced_at=replaced_at)
+
+    def identity(self, at: float) -> tuple[str, ...]:
+        """Return the ids of the cluster's data at a time. As on Nomad, each rotation adds a key."""
+        cluster = "ours" if at < self.replaced_at else "theirs"
+        return tuple(f"{cluster}-{key}" for key in range(int(at / _ROTATION) + 1))
 
     def log(self, node: str, at: float) -> tuple[int, int]:
         """Return the last index and the commit index of a node at a time."""
@@ -97,6 +159,7 @@ class History:
             answered={way: twice(times) for way, times in self.answered.items()},
             logs=self.logs[:steps] + logs,
             committing=self.committing[:steps] + self.committing,
+            unsettled=self.unsettled[:steps] + self.unsettled,
         )
 
 
@@ -109,6 +172,8 @@ class Cluster:
         self._voters, self._majority = world.script.nodes, world.script.majority
         self._members = world.script.members
         self._logs = dict.fromkeys(self._members, (1, 1))
+        self._restarted: set[str] = set()
+        self._pending: dict[str, int] = {}
         self._rng = random.Random(f"raft {world.script.seed}")
         self._heap: list[tuple[float, int, Callable[..., None], tuple[object, ...]]] = []
         self._pushed = 0
@@ -150,6 +215,8 @@ class Cluster:
         return self.world.epoch(node, Service.RAFT, self._now)
 
     def _die(self, node: str) -> None:
+        if self.world.script.resets_applied:
+            self._restarted.add(node)
         self._set(node, Role.SHUTDOWN, self._state(node).term, "")
 
     def _start(self, node: str) -> None:
@@ -219,14 +286,23 @@ class Cluster:
             if sum(each in self._voters for each in stored) >= self._majority:
                 last = committed = max(last, *(self._logs[each][0] for each in stored))
                 committing = leader
+                self._restarted.difference_update(stored)
+                self._pending = {node: count for node, count in self._pending.items() if node not in stored}
+            elif self.history.committing[-1:] == [leader]:
+                self._pending = self._pending | {leader: world.script.pending_writes}
             self._logs |= dict.fromkeys(stored, (last, committed))
         self.history.logs.append(dict(self._logs))
         self.history.committing.append(committing)
+        self.history.unsettled.append(Unsettled(frozenset(self._restarted), self._pending))
         self._push((step + 1) * STEP, self._replicate, step + 1)
 
     def _lead(self, node: str) -> None:
         term = max(self._state(each).term for each in self._voters) + 1
         self._set(node, Role.LEADER, term, node)
+        # A leader never drops its own entries, so one that is elected again commits those that were pending.
+        last, committed = self._logs[node]
+        self._logs[node] = last + self._pending.get(node, 0), committed
+        self._pending = {other: count for other, count in self._pending.items() if other != node}
         for peer in self._members:
             if peer != node:
                 self._replied[node, peer] = self._now

@@ -115,6 +115,10 @@ class Script:
     """The nodes whose sidecars fetch no reports."""
     writes: bool = False
     """Whether a client writes twice per second."""
+    pending_writes: int = 0
+    """How many further entries a leader stores when it loses its majority. Another leader drops them."""
+    resets_applied: bool = False
+    """Whether a restart resets a node's applied index, as on Consul and Nomad. Vault keeps it."""
     write_probe: bool = False
     """Whether the sidecars have the write probe."""
     maintenances: dict[str, Span] = field(default_factory=dict)
@@ -133,7 +137,7 @@ class Script:
     """Whether the servers show little to strangers, as Vault does.
 
     Each probe then opens a new connection, and shows only that the process runs. A sidecar whose token is
-    rejected gets only its node's commit index.
+    rejected gets only its node's indexes.
     """
     names_leader: bool = False
     """Whether such a sidecar instead gets the leader and the age of the last commit, as on Nomad."""

@@ -17,6 +17,7 @@ from bench.shared.simulator.raft import Cluster, History, RaftState
 from bench.shared.simulator.script import NEVER, NODES, PAIRS, H, Kind, Service, T
 from bench.shared.simulator.world import World
 from raft_exporter.cluster.evidence import (
+    ClusterIdentity,
     Configuration,
     Evidence,
     HeartbeatsAnswered,
@@ -32,11 +33,13 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.cluster.histogram import BOUNDS
+from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.runtime.observed_clock import ObservedClock
+from raft_exporter.sources.node_api.cluster_identity import SHORT_PAUSE, IdentityPace
 
 _STATUS_INTERVAL: Final = 1.0
 """In seconds. The node sends its status and heartbeats every H, but at least once per second."""
@@ -53,6 +56,14 @@ class Reported(NamedTuple):
     at: float
     state: State
     reason: Reason
+
+
+class Kept(NamedTuple):
+    """What a sidecar has saved when the clock of its host showed ``wall``."""
+
+    memory: Memory
+    history: StoredHistory
+    wall: float
 
 
 class StateHistory:
@@ -113,7 +124,7 @@ class Simulation:
         """Return the report of a node's sidecar."""
         return self.sidecars[node].report(now)
 
-    def new_sidecar(self, node: str, now: float, ends: float, kept: tuple[Memory, float] | None) -> Sidecar:
+    def new_sidecar(self, node: str, now: float, ends: float, kept: Kept | None) -> Sidecar:
         """Return a sidecar that starts now."""
         return Sidecar(self, node, now, ends, kept)
 
@@ -129,9 +140,7 @@ class Simulation:
 class Sidecar:
     """A sidecar, from its start to ``ends``. ``kept`` is the saved state of the previous process."""
 
-    def __init__(
-        self, simulation: Simulation, node: str, now: float, ends: float, kept: tuple[Memory, float] | None
-    ) -> None:
+    def __init__(self, simulation: Simulation, node: str, now: float, ends: float, kept: Kept | None) -> None:
         self.simulation, self.node, self.ends = simulation, node, ends
         self.world, self.raft, self.history = simulation.world, simulation.raft, simulation.history
         self.nodes = self.world.script.members
@@ -142,9 +151,12 @@ class Sidecar:
         self._clock = ObservedClock(now, limit=T)
         self.state = ClusterState(Thresholds.of(H), static=(), now=0.0)
         if kept is not None:
-            self.state.restore(kept[0], self.world.wall(node, now) - kept[1], 0.0)
+            self.state.restore(kept.memory, self.world.wall(node, now) - kept.wall, 0.0)
+            self.state.history.restore(kept.history, self.world.wall(node, now), 0.0)
         self._observed(NodeIdentity(id=node, address=f"{node}:7000"), now)
         self._last_status_at = now
+        self._leadership: tuple[int, str] | None = None
+        self._identities, self._identity_at = IdentityPace(), -NEVER
         self._fetchers: list[SimulatedFetcher] = []
         for peer in self.nodes:
             if peer != node:
@@ -205,7 +217,8 @@ class Sidecar:
             self.history.isolated[self.node].append((now, self.state.isolated))
         # Only save shortly before the end, because only the last saved state is read.
         if now - self._saved_at >= _SAVE_INTERVAL and self.ends - now <= 2 * _SAVE_INTERVAL:
-            self.kept = (self.state.remember(observed), self.world.wall(self.node, now))
+            wall = self.world.wall(self.node, now)
+            self.kept = Kept(self.state.remember(observed), self.state.history.remember(wall, observed), wall)
             self._saved_at = now
         slow = self.world.script.slow
         late = self.world.delay(slow / 4, (self.node, self.node), Kind.TICK, now) if slow else 0.0
@@ -264,14 +277,14 @@ class Sidecar:
         if self.world.epoch(self.node, Service.RAFT, now) != epoch:
             return
         state = self.raft.state(self.node, now)
-        leads, (last, committed) = state.role is Role.LEADER, self.raft.log(self.node, now)
+        leads, (last, committed, applied) = state.role is Role.LEADER, self.raft.indexes(self.node, now)
         self._observed(
             NodeStatus(
                 role=state.role,
                 term=state.term,
                 last_log_index=last,
                 commit_index=committed,
-                applied_index=committed,
+                applied_index=applied,
                 snapshot_index=0,
                 fsm_pending=0,
                 protocol_version=3,
@@ -283,8 +296,22 @@ class Sidecar:
         )
         if leads:
             self._heartbeats(now)
+        self._read_identity(state, now)
         self._last_status_at = now
         self._at(now + _STATUS_INTERVAL, again, timer=True)
+
+    def _read_identity(self, state: RaftState, now: float) -> None:
+        """Ask the node's leader for the cluster's identity, at the pace of the real source."""
+        if (state.term, state.leader) != self._leadership:
+            self._leadership, self._identities = (state.term, state.leader), IdentityPace()
+        if not state.leader or now < max(self._identities.due, self._identity_at + SHORT_PAUSE):
+            return
+        reaches = state.leader == self.node or self.world.reaches(self.node, state.leader, now)
+        ids = self.raft.identity(now) if reaches and self.world.works(state.leader, now) else ()
+        self._identity_at = now
+        self._identities.add(ids, now)
+        if ids:
+            self._observed(ClusterIdentity(ids), now)
 
     def _heartbeats(self, now: float) -> None:
         for peer in self.nodes:

@@ -18,7 +18,7 @@ from raft_exporter.sources.node_api.adapter import Adapter, Leadership
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.throttle import PATIENCE, PATIENT
 
-_SHORT_PAUSE: Final = 2.0
+SHORT_PAUSE: Final = 2.0
 """The fewest seconds between two requests."""
 _AGREEING: Final = 3
 """How many equal readings in a row end the short pauses."""
@@ -42,14 +42,14 @@ class IdentityReader:
         self._open: asyncio.Task[None] | None = None
         self._sent_at = NEVER
         self._leadership: Leadership = ()
-        self._series = _Series()
+        self._pace = IdentityPace()
 
     def update(self, adapter: Adapter, api: Api) -> None:
         """Start a request if one is due. Call this after each poll, even after a failed one."""
         now, is_known = asyncio.get_running_loop().time(), adapter.leadership is not None
         if adapter.leadership is not None:
             self._follow(adapter.leadership)
-        is_free = (self._open is None or self._open.done()) and now - self._sent_at >= _SHORT_PAUSE
+        is_free = (self._open is None or self._open.done()) and now - self._sent_at >= SHORT_PAUSE
         if is_free and (not is_known or self._is_due(now)):
             api = api.without(adapter.auth_header).apart(PATIENCE)
             self._open = start_once(PATIENT, self._read(adapter, api, now, asks_leader=not is_known))
@@ -62,10 +62,10 @@ class IdentityReader:
 
     def _follow(self, leadership: Leadership) -> None:
         if leadership != self._leadership:
-            self._leadership, self._series = leadership, _Series()
+            self._leadership, self._pace = leadership, IdentityPace()
 
     def _is_due(self, now: float) -> bool:
-        return bool(self._leadership) and now >= self._series.due
+        return bool(self._leadership) and now >= self._pace.due
 
     async def _read(self, adapter: Adapter, api: Api, sent_at: float, *, asks_leader: bool) -> None:
         if asks_leader:
@@ -75,21 +75,21 @@ class IdentityReader:
                 self._follow(())
         if not self._is_due(sent_at):
             return
-        series = self._series  # if the leader changes meanwhile, this answer must not delay the next request
+        pace = self._pace  # if the leader changes meanwhile, this answer must not delay the next request
         try:
             found = await adapter.ask_identity(api)
         except NodeError:
             found = ()
         if found is None:
-            series.due = sent_at + _LONGEST_PAUSE
+            pace.due = sent_at + _LONGEST_PAUSE
             return
         ids = _bounded(found)
-        series.add(ids, sent_at)
+        pace.add(ids, sent_at)
         if ids:
             self._take(ClusterIdentity(ids, asyncio.get_running_loop().time() - sent_at))
 
 
-class _Series:
+class IdentityPace:
     """The readings under one leader, and when the next one is ``due``."""
 
     def __init__(self) -> None:
