@@ -88,6 +88,10 @@ class Loopback:
         """Return the IP address of a host."""
         return f"{self._subnet}.{host}"
 
+    def set_connected(self, host: int, *, connected: bool) -> None:
+        """Do nothing for a host that is to be connected. Loopback can't disconnect one."""
+        assert connected, f"expected a network with hosts of its own, to disconnect host {host}"
+
 
 class Network:
     """Hosts on a bridge of the kernel, numbered from 1. It begins with ``count`` of them, and needs root.

@@ -143,6 +143,8 @@ def _false_pages(history, now):
             why = f"only {len(missing)} servers were away for {GRACE:g} s without a maintenance"
         elif alert.name in {"RaftSplitBrain", "RaftTwoClusters"} and not step.splits:
             why = "the examination runs one cluster"
+        elif alert.name == "RaftDataLost" and not step.splits:
+            why = "no data was lost, or the loss was announced"
         elif says_blocked and longest < BLOCKED:
             why = "writes were not blocked"
         elif step.routine and alert.severity == "critical" and longest < GRACE:

@@ -151,10 +151,17 @@ def _is_one_cluster(server, other):
     return server.put("joined", "1") and other.read("joined") == "1"
 
 
-def _expect_overwritten(exam, recovered, leader):
+def _expect_overwritten(exam, recovered, leader, since):
     exam.say(f"{leader.name} has overwritten the data of {recovered.name}")
     if recovered.read("recovered") is not None:
         exam.complain("the write after the recovery has survived, but the manual calls it lost")
+
+    def is_paged():
+        return any(each.name == "RaftDataLost" for each in judge.new_notifications(exam.history, since))
+
+    if not within(judge.ALERT_DELAY + exam.alert_latency, is_paged):
+        exam.complain("the writes since the recovery are lost, and RaftDataLost has not paged")
+    exam.accept_loss(leader)
 
 
 def old_servers_return(exam):
@@ -162,8 +169,7 @@ def old_servers_return(exam):
 
     They elect a leader, which can overwrite the recovered server at any time. The step can't choose when.
     Until then, there are two clusters, and a page must say so. If the operator stops the server in time, its
-    data must survive. Otherwise, no notification tells of the lost writes: see "Known wrong reports" in
-    docs/troubleshooting.md.
+    data must survive. Otherwise, RaftDataLost must page.
     """
     cluster, recovered = exam.cluster, exam.follower()
     old = [each for each in cluster.servers if each is not recovered]
@@ -172,20 +178,21 @@ def old_servers_return(exam):
         for server in cluster.servers:
             server.kill()
         time.sleep(judge.GRACE)
+        exam.accept_loss(recovered, "--announce")
         peers = [{"id": recovered.raft_id, "address": recovered.address, "non_voter": False}]
         (recovered.data / "raft" / "peers.json").write_text(json.dumps(peers))
         exam.start(recovered)
         require("a write", lambda: recovered.put("recovered", "1"))
         time.sleep(2 * judge.ALERT_DELAY)
         with exam.away(*old):  # this is a new fault
-            logged = recovered.log.stat().st_size
+            logged, returned = recovered.log.stat().st_size, time.time()
             cluster.keep_data(old)
             exam.start(*old)
             leader = require(
                 "an old server leads", lambda: next((each for each in old if each.leads()), None)
             )
             if within(_OVERWRITTEN_WITHIN, lambda: _is_one_cluster(recovered, leader)):
-                _expect_overwritten(exam, recovered, leader)
+                _expect_overwritten(exam, recovered, leader, returned)
                 return
             named()
             exam.say(f"stop {recovered.name}")
@@ -193,7 +200,7 @@ def old_servers_return(exam):
             if installed_snapshots(recovered, logged):
                 exam.start(recovered)
                 require("one cluster", lambda: _is_one_cluster(recovered, leader))
-                _expect_overwritten(exam, recovered, leader)
+                _expect_overwritten(exam, recovered, leader, returned)
                 return
             time.sleep(2 * judge.ALERT_DELAY)
         exam.say(f"keep {recovered.name}, and stop {names(old)}")
@@ -206,3 +213,4 @@ def old_servers_return(exam):
             exam.complain("the write after the recovery is lost")
         for server in old:
             rejoin(exam, server)
+        exam.accept_loss(recovered)

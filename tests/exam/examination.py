@@ -70,6 +70,11 @@ class Examination:
         self.timeline.note(f"{result.stderr}{result.stdout}")
         return result
 
+    def accept_loss(self, server, *options):
+        """Accept or announce a loss of data, on the host of a server."""
+        if self.command(server, "accept-loss", *options).returncode:
+            self.complain(f"accept-loss fails on {server.name}")
+
     def complain(self, text):
         """Record an answer or an advice that is wrong."""
         self.history.bad_advice.append(Span(text, time.time()))

@@ -112,7 +112,7 @@ def _execute_plan(exam, survivors):
             raise ValueError("it prints no file")  # noqa: TRY301
         content = plan.content or _fill_in(exam, plan, asked)
         if plan.announces:
-            exam.command(asked, "accept-loss", "--announce")
+            exam.accept_loss(asked, "--announce")
         for server in survivors:
             server.stop(patience=30)
         for server in survivors:

@@ -94,8 +94,9 @@ def test_an_inhibited_alert_is_no_page():
     assert broken(history(alerts=[Alert("RaftNoLeader", 120, severity="critical")])) == []
 
 
-def test_a_split_brain_is_false_also_while_writes_are_blocked():
-    assert broken(history((SERVERS, 100, 130), alerts=[page("RaftSplitBrain", 120)])) == [Rule.NO_FALSE_PAGE]
+@pytest.mark.parametrize("name", ["RaftSplitBrain", "RaftDataLost"])
+def test_a_page_about_the_data_is_false_also_while_writes_are_blocked(name):
+    assert broken(history((SERVERS, 100, 130), alerts=[page(name, 120)])) == [Rule.NO_FALSE_PAGE]
 
 
 @pytest.mark.parametrize(
