@@ -14,6 +14,7 @@ from lab.monitoring import Alerting
 from lab.network import SIDECAR_PORT
 from lab.servers.cluster import Cluster
 from lab.servers.variants import VARIANTS
+from lab.timeline import Timeline
 from lab.waiting import PATIENCE, require, within
 from raft_exporter.cli.host_setup.files import WEB_TOKEN
 
@@ -23,7 +24,7 @@ PAGE = "RaftDataLost"
 DIRECT, SCRAPED = "prod", "scraped"
 """The label ``cluster`` differs between the two ways to Alertmanager, so the receiver gets both copies."""
 PAGED_WITHIN = 40.0
-"""Seconds from a client's first sight of the loss. They include Alertmanager's ``group_wait``."""
+"""Seconds from the fault. They include an election, a scrape and Alertmanager's ``group_wait``."""
 SHARED_WITHIN = 6.0
 """Seconds in which the sidecars read an index, and share it."""
 TICKETS_WITHIN = 100.0
@@ -35,6 +36,7 @@ class Operator:
     """Has a healthy cluster with some data, runs commands, and gets the notifications."""
 
     def __init__(self, system, home):
+        self._timeline = Timeline(home.path / "operator.log")
         self.cluster = cluster = Cluster(system, VARIANTS["getting-started"], home.path)
         targets = {SCRAPED: [f"{each.host}:{SIDECAR_PORT}" for each in cluster.servers]}
         self._alerting = home.run(Alerting(home.path, targets, interval=f"{GUIDE.scrape_interval}s"))
@@ -55,13 +57,16 @@ class Operator:
         result = subprocess.run(
             words, env=variables, capture_output=True, text=True, timeout=PATIENCE, check=False
         )
-        print(f"{server.name}$ {' '.join(arguments)}: {result.returncode}\n{result.stdout}{result.stderr}")
+        self._timeline.say(
+            f"{server.name}$ {' '.join(arguments)}: {result.returncode}\n{result.stdout}{result.stderr}"
+        )
         return result
 
     def print_notifications(self):
         for each in self._alerting.notifications:
             for alert in each.alerts:
-                print(clock(each.at), alert.labels["cluster"], alert.status, text_of(alert))
+                at = time.strftime("%T", time.localtime(each.at))
+                self._timeline.say(f"at {at}, {alert.labels['cluster']}, {alert.status}: {text_of(alert)}")
 
     def heard(self, status, since=0.0):
         """Return the alerts with this status that the receiver got, each with its time."""
@@ -76,14 +81,14 @@ class Operator:
 
     def expect_page(self, status, since, seconds):
         """Wait for the page through Prometheus, and directly. Return the text of the later one."""
-        print(clock(since), "the wait for the page begins")
 
         def both():
             pages = [(at, alert) for at, alert in self.heard(status, since) if alert.name == PAGE]
             return {alert.labels["cluster"] for _, alert in pages} == {DIRECT, SCRAPED} and pages
 
         pages = within(seconds, both)
-        assert pages, self.heard(status, since)
+        assert pages, f"expected {PAGE} as {status} on both ways within {seconds:g} s"
+        self._timeline.say(f"{status} after {', '.join(f'{at - since:.0f} s' for at, _ in pages)}")
         return text_of(pages[-1][1])
 
     def expect_refusals(self, servers):
@@ -100,7 +105,7 @@ class Operator:
 
     def expect_rescued(self, keys):
         """The cluster has these keys, and the sidecars' old token works."""
-        assert losses.missing(self.cluster.leader(), keys) == []
+        assert losses.missing(require("a leader", self.cluster.leader), keys) == []
         self.until_healthy()
 
 
@@ -109,10 +114,6 @@ def operator(system, home):
     operator = Operator(system, home)
     yield operator
     operator.print_notifications()
-
-
-def clock(at):
-    return time.strftime("%H:%M:%S", time.gmtime(at))
 
 
 def text_of(alert):
@@ -139,7 +140,8 @@ def test_a_foreign_leader_pages_and_the_rescue_keeps_all_data(operator, log, hom
         assert "-stale" in operator.run(first, "recovery-plan").stdout
         operator.expect_no_wrong_advice(began)
         snapshot = losses.save_stale_snapshot(first, home.path / "old.snap")
-    losses.Rebuild(cluster).restore(snapshot)
+    if log != "compacted":  # a short log can't overwrite a compacted one
+        losses.Rebuild(cluster).restore(snapshot)
     operator.expect_rescued(operator.keys)
     if log == "young":  # the last message takes over a minute
         operator.expect_page("resolved", began, PATIENCE)
