@@ -203,6 +203,7 @@ def test_an_announced_restore_into_a_new_cluster_does_not_page(operator):
     backup = cluster.leader().save_snapshot()
     losses.write(cluster.leader(), "lost", 100)
     assert operator.run(cluster.servers[0], "accept-loss", "--announce", "--reason", "drill").returncode == 0
+    assert within(SHARED_WITHIN, lambda: "drill" in operator.run(cluster.servers[1], "events").stdout)
     rebuild = losses.Rebuild(cluster, for_restore=True)
     time.sleep(PAGED_WITHIN)
     rebuild.restore(backup)
@@ -210,4 +211,3 @@ def test_an_announced_restore_into_a_new_cluster_does_not_page(operator):
     operator.until_healthy()
     time.sleep(PAGED_WITHIN)
     assert PAGE not in {alert.name for _, alert in operator.heard("firing")}
-    assert "drill" in operator.run(cluster.servers[1], "events").stdout
