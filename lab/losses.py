@@ -67,8 +67,11 @@ def merge(cluster, foreign):
     foreign.call("PUT", f"/v1/agent/join?address={host}" if foreign.has_regions else f"/v1/agent/join/{host}")
 
 
-def save_stale_snapshot(server, file):
-    """Run the manual's command that saves the data in the memory of one Consul or Nomad server."""
+def save_stale_snapshot(server):
+    """Run the manual's command that saves the data in the memory of one Consul or Nomad server.
+
+    Return the snapshot, or None. A former leader can fail, with a change of members that it never committed.
+    """
     client, token = server.certificates.client, server.headers[server.token_header]
     prefix, http = server.system.upper(), "" if server.has_regions else "_HTTP"
     variables = {
@@ -79,8 +82,9 @@ def save_stale_snapshot(server, file):
         f"{prefix}_CLIENT_KEY": client.key_file,
     }
     words = [server.binary(), *(["operator"] if server.has_regions else []), "snapshot", "save", "-stale"]
-    subprocess.run([*words, file], env=variables, timeout=PATIENCE, check=True)
-    return file.read_bytes()
+    file = server.home / f"{server.name}.snap"
+    failed = subprocess.run([*words, file], env=variables, timeout=PATIENCE, check=False).returncode
+    return None if failed else file.read_bytes()
 
 
 class Rebuild:

@@ -123,7 +123,7 @@ def text_of(alert):
 
 @pytest.mark.parametrize("log", ["young", "compacted", "shorter"])
 @pytest.mark.parametrize("system", ["consul", "nomad"])
-def test_a_foreign_leader_pages_and_the_rescue_keeps_all_data(operator, log, home):
+def test_a_foreign_leader_pages_and_the_rescue_keeps_all_data(operator, log):
     """``log`` describes the log of the cluster. A young one is still longer than the foreign one."""
     cluster = operator.cluster
     if log == "compacted":
@@ -139,9 +139,10 @@ def test_a_foreign_leader_pages_and_the_rescue_keeps_all_data(operator, log, hom
         operator.expect_refusals(cluster.servers)
         assert "-stale" in operator.run(first, "recovery-plan").stdout
         operator.expect_no_wrong_advice(began)
-        snapshot = losses.save_stale_snapshot(first, home.path / "old.snap")
+        snapshots = list(filter(None, map(losses.save_stale_snapshot, cluster.servers)))
+        assert snapshots
     if log != "compacted":  # a short log can't overwrite a compacted one
-        losses.Rebuild(cluster).restore(snapshot)
+        losses.Rebuild(cluster).restore(snapshots[0])
     operator.expect_rescued(operator.keys)
     if log == "young":  # the last message takes over a minute
         operator.expect_page("resolved", began, PATIENCE)
