@@ -24,7 +24,7 @@ PAGE = "RaftDataLost"
 DIRECT, SCRAPED = "prod", "scraped"
 """The label ``cluster`` differs between the two ways to Alertmanager, so the receiver gets both copies."""
 PAGED_WITHIN = 40.0
-"""Seconds from the fault. They include an election, a scrape and Alertmanager's ``group_wait``."""
+"""Seconds from the new leader to the page, with a scrape and an evaluation of the rules."""
 SHARED_WITHIN = 6.0
 """Seconds in which the sidecars read an index, and share it."""
 TICKETS_WITHIN = 100.0
