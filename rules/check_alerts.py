@@ -120,8 +120,8 @@ _TWO_CLUSTERS: Final = f'last_over_time(raft_cluster_alert{{raft_check="two_clus
 _DATA_LOST: Final = 'raft_cluster_alert{raft_check="data_lost"} >= 2'
 _UNKNOWN: Final = 'ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}'
 _COVERED_BY: Final = {
-    QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT),
-    VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT),
+    QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST),
+    VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST),
     # The alert RaftQuorumLost can outlast its problem until a sidecar can judge, and would hide a new step.
     WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT, _DATA_LOST),
     NODE_ISOLATED: (

@@ -35,8 +35,8 @@ _FINDS_AGAIN: Final = 120.0
 _UNSEEN_RANGE: Final = 180.0
 """Seconds for which the alert about a node stays after its sidecar was last recorded as unseen."""
 _COVERED_BY: Final = {
-    "RaftQuorumAtRisk": {"RaftTwoClusters"},
-    "RaftVotersMissing": {"RaftTwoClusters"},
+    "RaftQuorumAtRisk": {"RaftTwoClusters", "RaftDataLost"},
+    "RaftVotersMissing": {"RaftTwoClusters", "RaftDataLost"},
     "RaftNodeIsolated": {"RaftQuorumLost", "RaftNoLeader", "RaftQuorumAtRisk"},
     "RaftSourceDown": {"RaftWritesUnknown"},
     **{name: {"RaftWritesUnknown", "RaftDataLost"} for name in ("RaftTokenRefused", "RaftStateUnknown")},

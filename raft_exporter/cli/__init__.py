@@ -36,7 +36,7 @@ _TASKS: Final = {
         "health": "Show what is wrong with the cluster, and what to do.",
         "status": "Show the state of the cluster.",
         "events": "Show the event log of a sidecar.",
-        "recovery-plan": "Show how to recover a cluster that has lost its quorum.",
+        "recovery-plan": "Show how to recover a cluster that has lost its quorum or its data.",
         "accept-loss": "Accept that committed writes are lost, or announce it.",
     },
     "Do planned work": {

@@ -221,12 +221,13 @@ class ClusterState:
         return {override.peer: override.set_at for override in reported if override.until_online} | own
 
     def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
+        if self.configuration is None or self._lacks_leader(now):
+            return
         # The voters of a foreign cluster get no seats. Otherwise, they would be missed after the rescue.
-        is_ours = not self.history.identity.may_differ
-        if self.configuration is not None and is_ours and not self._lacks_leader(now):
+        if not self.history.identity.may_differ:
             self.roster.update(*self.members.seats(), self.node.opinion, now)
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
-            self.members.drop_removed(self.roster)
+        self.members.drop_removed(self.roster)
 
     @property
     def is_large(self) -> bool:

@@ -47,7 +47,9 @@ _KEEP_OFF: Final = (
     "has survived, use it instead of a snapshot."
 )
 _ANNOUNCE: Final = "Run raft-exporter accept-loss --announce, so that the lost writes send no new page."
-_ACCEPT: Final = "Only if the loss was intended, or can't be undone, run raft-exporter accept-loss."
+_ACCEPT: Final = (
+    "When you have saved all that you can, and the page is still open, run raft-exporter accept-loss."
+)
 
 _IDS_SINCE: Final = 3
 """The first version of the Raft protocol with server ids. In older ones, peers.json lists addresses."""

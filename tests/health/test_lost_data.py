@@ -3,9 +3,10 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, Role, ServerOpinion
+from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
 from raft_exporter.config.profiles import profile_of
+from tests.cluster.story import refused
 from tests.health.sidecars import Sidecars
 
 PAGE = "data_lost", ""
@@ -174,6 +175,17 @@ def test_a_foreign_voter_is_not_missed_after_the_rescue():
     cluster.run(1).skip(86_400).run(1)["n1"].take(Configuration(cluster.servers[:3]))
     roster = cluster.serve("old").run(3)["n1"].table.roster
     assert (roster.size, roster.vacancies) == (3, {})
+
+
+def test_a_foreign_voter_that_has_stopped_is_not_missed_after_a_rebuild_with_new_ids():
+    cluster = taken_over()
+    story, new = cluster["n1"], replace(cluster.servers[0], id="new")
+    story.take(Configuration(cluster.servers[:4]))
+    cluster.evidence["n1"] = [refused("n4")]
+    cluster.run(3)
+    story.take(NodeIdentity(new.id, new.address), Configuration((new, *cluster.servers[1:3])))
+    cluster.run(3).serve("old").run(3)
+    assert (story.table.roster.size, "n4" in story.table.members) == (3, False)
 
 
 def test_a_retired_host_learns_from_the_others_that_the_old_data_is_back():

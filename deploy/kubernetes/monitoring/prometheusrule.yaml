@@ -727,7 +727,7 @@ spec:
               (last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
+            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1065,7 +1065,7 @@ spec:
               (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
+            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
