@@ -263,7 +263,7 @@ def _file_step(plan: Plan, node: NodeView) -> str:
 
 
 def _profile(node: NodeView) -> Profile:
-    return profile_of(node.system, auto_unseal=node.auto_unseal)
+    return profile_of(node.product or node.system, auto_unseal=node.auto_unseal)
 
 
 def _name(member: MemberView) -> str:
