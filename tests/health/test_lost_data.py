@@ -132,6 +132,7 @@ def test_keys_that_rotate_are_the_same_identity_and_so_is_a_backup_with_the_firs
 
 
 @pytest.mark.parametrize("identity", ["old", ""])
+@pytest.mark.slow
 def test_a_leader_whose_log_ends_below_the_mark_pages_even_after_its_log_has_grown(identity):
     cluster = recovered(identity).run(70)
     assert cluster.logs["n1"] > 1020
@@ -149,6 +150,7 @@ def test_the_survivor_knows_the_mark_from_the_sidecars_of_the_lost_servers():
     assert cluster.run(8).paging() == {"n3"}
 
 
+@pytest.mark.slow
 def test_the_page_about_a_short_log_ends_after_half_an_hour_and_says_that_the_writes_are_lost():
     cluster = recovered().skip(SHORT_LOG_PAGE - 20).run(10)
     assert cluster.paging() == {*NODES}
@@ -241,6 +243,7 @@ def test_the_record_survives_a_restart_of_all_sidecars_and_a_long_time(identity)
 
 
 @pytest.mark.parametrize("cause", [taken_over, recovered])
+@pytest.mark.slow
 def test_the_loss_survives_a_restart_of_all_sidecars(cause):
     cluster = cause().run(120)
     for node in NODES:
@@ -260,6 +263,7 @@ def test_a_sidecar_without_a_database_copies_the_record_of_the_others():
     ("identity", "stored"), [("old", StoredHistory(0, ("other",), 50)), ("", StoredHistory(0, (), 99_999))]
 )
 @pytest.mark.parametrize("old_release", [(), ("n2",)])
+@pytest.mark.slow
 def test_a_database_of_another_cluster_or_from_before_a_rotation_is_outvoted(identity, stored, old_release):
     cluster = Cluster(identity)
     cluster.rewrite = lambda report: (
@@ -285,6 +289,7 @@ def test_no_restart_is_allowed_while_a_loss_is_being_confirmed():
     assert cluster.advice("n1", "n2").reasons[0].startswith("Committed writes may be missing.")
 
 
+@pytest.mark.slow
 def test_the_loss_covers_tickets_and_the_risk_and_gives_them_its_first_step():
     cluster = taken_over().configure(refused_token="The token is rejected.", free_disk=0)
     cluster.dead = {"n2"}
@@ -304,6 +309,7 @@ def test_the_loss_and_an_outage_do_not_hide_each_other():
 
 
 @pytest.mark.parametrize("cause", [taken_over, recovered])
+@pytest.mark.slow
 def test_an_acceptance_at_one_sidecar_ends_the_page_at_all_and_the_next_loss_pages(cause):
     cluster = cause().accept().run(2)
     assert not cluster.paging()
@@ -315,6 +321,7 @@ def test_an_acceptance_at_one_sidecar_ends_the_page_at_all_and_the_next_loss_pag
 
 @pytest.mark.parametrize("away", [60, 2 * ANNOUNCED_FOR])
 @pytest.mark.parametrize("has_seen_loss", [True, False])
+@pytest.mark.slow
 def test_a_sidecar_that_was_down_during_the_acceptance_does_not_page_again(away, has_seen_loss):
     cluster = Cluster()
     cluster.stopped = set() if has_seen_loss else {"n3"}
@@ -325,6 +332,7 @@ def test_a_sidecar_that_was_down_during_the_acceptance_does_not_page_again(away,
 
 
 @pytest.mark.parametrize("identity", ["old", ""])
+@pytest.mark.slow
 def test_an_announced_rebuild_and_its_restore_do_not_page_even_if_all_hosts_reboot(identity):
     cluster = Cluster(identity).accept(announces=True).lose_leader().elect("n2").run(10).lose_leader()
     for node in NODES:
@@ -334,6 +342,7 @@ def test_an_announced_rebuild_and_its_restore_do_not_page_even_if_all_hosts_rebo
 
 
 @pytest.mark.parametrize("has_leader", [True, False])
+@pytest.mark.slow
 def test_an_announced_recovery_does_not_page_but_old_servers_that_overwrite_it_do(has_leader):
     cluster = Cluster() if has_leader else Cluster().lose_leader()
     cluster.accept(announces=True).lose_leader().elect("n1", 900).run(100)

@@ -213,6 +213,8 @@ class Adapter(ABC):
     """A path that any valid token can read, whatever its permissions. Empty if there is none."""
     renews_token: ClassVar[bool] = False
     """Whether the sidecar logs in and renews its token, as ``vault_token.py`` does it."""
+    rotates_identity: ClassVar[bool] = False
+    """Whether an operator can replace all ids of the cluster's identity, without a change of its data."""
 
     write_request: ClassVar[WriteRequest | None] = None
     """The request of the write probe. None if the system has no write without an effect."""

@@ -85,6 +85,10 @@ class IdentityReader:
             return
         ids = _bounded(found)
         pace.add(ids, sent_at)
+        if ids and adapter.rotates_identity and not adapter.refused_token:
+            # All keys can be replaced between two readings. The same leader still knows the token, which
+            # is part of the data, so it is the same cluster.
+            ids = (*ids, *(each for each in pace.first if each not in ids))[:MAX_IDENTITY_IDS]
         if ids:
             self._take(ClusterIdentity(ids, asyncio.get_running_loop().time() - sent_at))
 
@@ -94,6 +98,8 @@ class IdentityPace:
 
     def __init__(self) -> None:
         self.due = NEVER
+        self.first: tuple[str, ...] = ()
+        """The first reading that has succeeded."""
         self._ids: tuple[str, ...] | None = None
         self._count, self._since = 0, NEVER
         """How many readings in a row had ``_ids``, and when the first of them was requested."""
@@ -102,7 +108,7 @@ class IdentityPace:
         """Add a reading. ``ids`` is empty if it has failed."""
         if ids != self._ids:
             self._ids, self._count, self._since = ids, 0, at
-        self._count += 1
+        self._count, self.first = self._count + 1, self.first or ids
         if not ids:
             self.due = at + min(_BACK_OFF * (at - self._since), _LONGEST_PAUSE)
         elif self._count >= _AGREEING:

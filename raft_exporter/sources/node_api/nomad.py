@@ -70,6 +70,7 @@ _KEYS: Final = Decoder(_Keys)
 class NomadAdapter(Agent):
     """Reads the API of a Nomad server."""
 
+    rotates_identity = True
     kind = "nomad"
     names = ("Nomad",)
     detection_path = "/v1/regions"

@@ -11,8 +11,6 @@ from raft_exporter.health.write_sentences import WriteEffect
 from tests.cluster.story import fetched, greeted, unreachable
 from tests.health.alerts.watched import WatchedWithProbes
 
-pytestmark = pytest.mark.slow
-
 PROMPT = [each for each in SETUPS if each.group_wait == 1]
 LARGE_PACKETS = "n1 may be losing large packets."
 no_handshake = partial(greeted, outcome=Outcome.TIMEOUT, waiting=0.5)
@@ -56,6 +54,7 @@ class LosingPackets(WatchedWithProbes):
         return self[node].health.exported.series["no_leader", ""].problem
 
 
+@pytest.mark.slow
 def test_a_new_leader_whose_api_hangs_in_a_handshake_is_not_blamed_for_a_lost_quorum():
     sidecars = LosingPackets()
     sidecars.status["n3"] = None
@@ -68,6 +67,7 @@ def test_a_new_leader_whose_api_hangs_in_a_handshake_is_not_blamed_for_a_lost_qu
         assert sidecars.sent(setup) == ["RaftNoLeader"], setup
 
 
+@pytest.mark.slow
 def test_the_page_stays_until_the_fault_is_over_and_always_tells_the_present_effect():
     sidecars = LosingPackets().elect().run(100)
     assert sidecars.page().title.startswith(WriteEffect.ONE_MORE_STOPS)
@@ -82,6 +82,7 @@ def test_the_page_stays_until_the_fault_is_over_and_always_tells_the_present_eff
         assert last.resolution.endswith("All voters work."), setup
 
 
+@pytest.mark.slow
 def test_the_host_whose_reports_return_last_is_not_blamed():
     sidecars = LosingPackets().lose_reports("n3").run(3)
     titles = [each.title for each in sidecars["n1"].verdict().problems]
@@ -89,6 +90,7 @@ def test_the_host_whose_reports_return_last_is_not_blamed():
     assert not any("n3 may be losing" in title for title in titles)
 
 
+@pytest.mark.slow
 def test_a_full_queue_at_the_port_of_that_host_is_no_new_cause():
     sidecars = LosingPackets().elect().run(25)
     sidecars.blocked |= {(node, "n1"): unreachable for node in sidecars.stories}
@@ -97,6 +99,7 @@ def test_a_full_queue_at_the_port_of_that_host_is_no_new_cause():
 
 
 @pytest.mark.parametrize(("hung_api", "page"), [(None, "RaftNoLeader"), ("n3", "RaftQuorumLost")])
+@pytest.mark.slow
 def test_a_voter_that_dies_meanwhile_pages_again(hung_api, page):
     sidecars = LosingPackets(hung_api).elect().run(25)
     sidecars.blocked = {way: result for way, result in sidecars.blocked.items() if way[1] != "n2"}
@@ -106,6 +109,7 @@ def test_a_voter_that_dies_meanwhile_pages_again(hung_api, page):
     assert (second.name, "n2 is down" in second.summary) == ("RaftQuorumLost", True)
 
 
+@pytest.mark.slow
 def test_a_maintenance_of_that_host_ends_the_page_once_writes_work():
     sidecars = LosingPackets().elect().run(25)
     sidecars.maintain("n1", at="n2")
