@@ -74,7 +74,8 @@ class Machine(Process):
         ]
         nspawn += [f"--bind={home}", *(f"--bind-ro={source}:{target}" for source, target in _PYTHON.items())]
         nspawn += [f"--bind-ro={program}" for program in programs]
-        nspawn += ["systemd.unit=basic.target"]
+        # Nothing reads the console. If systemd printed the progress of a slow stop there, it would block.
+        nspawn += ["systemd.unit=basic.target", "systemd.show_status=false"]
         script = f"{join}{overlay} && mount -t tmpfs none /run && exec {shlex.join(nspawn)}"
         enter = ["nsenter", f"--net=/run/netns/{network.namespace(number)}", "unshare", "--mount"]
         super().__init__(
@@ -189,10 +190,10 @@ class Machine(Process):
 
 
 def on_workstation(text, machines):
-    """Run commands on a host from which ssh reaches the machines, as n1 or as 10.0.0.1. Return the output."""
+    """Run commands on a host from which ssh reaches the machines, also as 10.0.0.1. Return the output."""
     shell = f"env -i PATH={_PATH} HOME=/root LANG=C.UTF-8"
     cases = (
-        f"{each.name} | 10.0.0.{each.name[1:]}) set -- {shell} {shlex.join(each.enter)} ;;"
+        f"{each.name} | {each.address} | 10.0.0.{each.name[1:]}) set -- {shell} {shlex.join(each.enter)} ;;"
         for each in machines
     )
     ssh = f"""ssh() {{

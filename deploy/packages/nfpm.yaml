@@ -13,6 +13,7 @@ contents:
   - {src: /opt/raft-exporter/bin/raft-exporter, dst: /usr/bin/raft-exporter, type: symlink}
   - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter.service}
   - {src: build/packages/raft-exporter/systemd/raft-exporter.service, dst: /usr/lib/systemd/system/raft-exporter@.service}
+  - {src: build/packages/raft-exporter/systemd/raft-stop-in-turn@.service, dst: /usr/lib/systemd/system/raft-stop-in-turn@.service}
   - {src: build/packages/raft-exporter/systemd/sysusers.d/raft-exporter.conf, dst: /usr/lib/sysusers.d/raft-exporter.conf}
   - {src: /opt/raft-exporter/licenses, dst: /usr/share/doc/raft-exporter/licenses, type: symlink}
 scripts:

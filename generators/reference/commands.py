@@ -56,6 +56,8 @@ def contexts(parent: click.Context | None = None) -> Iterator[click.Context]:
     parent = parent or click.Context(main, info_name="raft-exporter", auto_envvar_prefix="RAFT_EXPORTER")
     if isinstance(parent.command, click.Group):
         for name, command in parent.command.commands.items():
+            if command.hidden:
+                continue
             context = click.Context(command, parent, info_name=name)
             yield context
             yield from contexts(context)

@@ -12,6 +12,7 @@ from typing import Final, NamedTuple
 import click
 from msgspec.structs import replace
 
+from raft_exporter.cli import orderly_stop
 from raft_exporter.cli.diagnosis.snapshots import checked_advice
 from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.idle_clusters import IdleClusters
@@ -22,8 +23,9 @@ from raft_exporter.cli.safe_to_restart import are_safe, described, named, wait_u
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice_of_urls
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.health.advice.restart import RestartAdvice
-from raft_exporter.runtime.errors import ClientError
+from raft_exporter.runtime.errors import ClientError, NoTurnNeededError
 from raft_exporter.views.api_responses import ActiveOverride
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.views.times import local_time
@@ -118,20 +120,10 @@ def start(
         servers = restarts_of(sidecars, [member])[member]
         return {system: each for system, each in servers.items() if system and system not in clients}
 
-    began = time.monotonic()
-    turns: dict[str, _Turn] = {}
     idle = IdleClusters(sidecars.all() | clients)
-    with ExitStack() as undo:
-        # Reserve the restart in one system after the other, in the same order on each host. Otherwise, two
-        # hosts could each hold one reservation, and wait for the other.
-        for system, client in clients.items():
-            left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
-            turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
-            advice = _wait_for_turns(turns, agreeing, left, idle)
-            if not are_safe(advice.values()):
-                break
-        else:
-            undo.pop_all()
+    turns, advice = _take_turns(
+        clients, member, agreeing, patience, seconds, idle=idle, author=author, reason=reason
+    )
     terminal = Terminal()
     if not are_safe(advice.values()):
         terminal.show(*described(advice))
@@ -168,6 +160,67 @@ def end(sidecars: SidecarChoice, member: str, reason: str | None, author: str, *
         raise failures[0]
 
 
+@maintenance.command(hidden=True)
+@click.argument("unit")
+@click.option("--for", "seconds", type=Duration(maximum=MAX_SECONDS), required=True)
+@click.option("--wait", "patience", type=Duration(minimum=0), required=True)
+def before_stop(unit: str, seconds: float, patience: float) -> None:
+    """Wait until the server in the systemd unit UNIT may stop. Only raft-stop-in-turn@.service runs this.
+
+    systemd stops the server as soon as this command ends, whatever its exit code is.
+    """
+    try:
+        _wait_before_stop(unit, seconds, patience)
+    except (NoTurnNeededError, ClientError) as error:
+        show(f"not waiting for a turn of {unit}: {error}")
+
+
+def _wait_before_stop(unit: str, seconds: float, patience: float) -> None:
+    stopping = orderly_stop.stopping_units()
+    if unit not in stopping:
+        raise NoTurnNeededError("systemd is not stopping it")
+    on_host = SidecarChoice(None, None, TlsConfig()).all(with_copies=True)
+    own = orderly_stop.sidecars_of([unit], on_host)
+    reasons = orderly_stop.reasons_for_no_turn(own)
+    if all(reasons.values()):
+        raise NoTurnNeededError(next(iter(reasons.values())))
+    # A reboot stops several servers. Each waits for the turns of all, as with --whole-host. Otherwise, two
+    # hosts could each stop one server, and wait for the other host's return.
+    needs_turn = {
+        system: client
+        for system, client in orderly_stop.sidecars_of(stopping, on_host).items()
+        if not (reasons[system] if system in own else orderly_stop.why_no_turn(client))
+    }
+    clients = needs_turn or own
+    show(f"{unit} waits for its turn. To stop it at once: systemctl kill raft-stop-in-turn@{unit}")
+    orderly_stop.let_followers_go_first(next(iter(clients.values())))
+    watch = orderly_stop.TurnWatch(own.values())
+
+    def no_others() -> ServersBySystem:
+        watch.check()
+        return {}
+
+    author, reason = "systemd", f"stop of {unit}"
+    turns, advice = _take_turns(
+        clients,
+        THIS_NODE,
+        no_others,
+        patience,
+        seconds,
+        idle=IdleClusters(clients),
+        author=author,
+        reason=reason,
+    )
+    Terminal().show(*described(advice))
+    if not are_safe(advice.values()):
+        show(f"raft-exporter: warning: the wait has ended, so {unit} stops without its turn", err=True)
+        return
+    # The rest of the wait must not delay the page about a server that does not return.
+    for turn in (each for system, each in turns.items() if system in own and each.is_own):
+        shorter = turn.client.set_override(turn.peer, IGNORE, seconds, author, reason, until_online=True)
+        describe_sharing(turn.client, shorter.override)
+
+
 def _end(client: SidecarClient, system: str, member: str, reason: str | None, author: str) -> None:
     advice = client.restart_advice(member)
     override, name = _override_of(client, advice.id), named(advice, system)
@@ -186,6 +239,34 @@ def _whole_host(sidecars: SidecarChoice, member: str) -> dict[str, SidecarClient
     if member or sidecars.url or sidecars.system:
         raise click.UsageError("--whole-host is for this host: expected no MEMBER, --url or --system")
     return sidecars.all(with_copies=True)
+
+
+def _take_turns(
+    clients: Mapping[str, SidecarClient],
+    member: str,
+    agreeing: Callable[[], ServersBySystem],
+    patience: float,
+    seconds: float,
+    *,
+    idle: IdleClusters,
+    author: str,
+    reason: str,
+) -> tuple[dict[str, _Turn], dict[str, RestartAdvice]]:
+    """Start a maintenance in each system, and wait for its turn. After a refusal, none of them remains."""
+    began = time.monotonic()
+    turns: dict[str, _Turn] = {}
+    with ExitStack() as undo:
+        # Reserve the restart in one system after the other, in the same order on each host. Otherwise, two
+        # hosts could each hold one reservation, and wait for the other.
+        for system, client in clients.items():
+            left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
+            turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
+            advice = _wait_for_turns(turns, agreeing, left, idle)
+            if not are_safe(advice.values()):
+                break
+        else:
+            undo.pop_all()
+    return turns, advice
 
 
 def _queue(

@@ -90,6 +90,10 @@ class UnknownMemberError(ClientError):
     """A name that the user gave matches no member, or several. A retry does not help."""
 
 
+class NoTurnNeededError(RaftExporterError):
+    """A server that systemd is about to stop need not wait for its turn. The message says why."""
+
+
 class StoreError(RaftExporterError):
     """A database or a file of evidence can't be read or written."""
 

@@ -1,4 +1,5 @@
 import signal
+from types import SimpleNamespace
 
 import pytest
 
@@ -33,6 +34,17 @@ def clock(monkeypatch):
     monkeypatch.setattr("time.monotonic", lambda: clock.now)
     monkeypatch.setattr("time.sleep", clock.sleep)
     monkeypatch.setattr(signal, "sigtimedwait", lambda _, seconds: clock.sleep(seconds))
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    return clock
+
+
+@pytest.fixture
+def restart_clock(monkeypatch):
+    """A clock for the commands for a restart alone, because a sidecar runs in this process too."""
+    clock = Clock()
+    time = SimpleNamespace(monotonic=lambda: clock.now, sleep=clock.sleep)
+    for name in ("maintenance", "safe_to_restart", "orderly_stop"):
+        monkeypatch.setattr(f"raft_exporter.cli.{name}.time", time)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     return clock
 

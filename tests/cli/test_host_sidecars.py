@@ -537,3 +537,14 @@ def test_only_an_instance_gets_files_that_are_not_configured(
     monkeypatch.setattr(units, "ROOT", units.Path("/"))
     found = with_flags(with_unit_files(config.parse(text, ""), {"RUNTIME_DIRECTORY": f"/run/{unit}"}), flags)
     assert (found.web.socket, found.store.path) == (socket, database)
+
+
+@pytest.mark.parametrize(
+    ("stopping", "muted"), [({"consul"}, []), ({"consul", "nomad"}, ["n1"])], ids=["restart", "reboot"]
+)
+def test_a_stop_takes_the_turn_of_each_system_that_stops_with_it(
+    both, restart_clock, monkeypatch, stopping, muted
+):
+    monkeypatch.setattr("raft_exporter.cli.orderly_stop.stopping_units", lambda: stopping)
+    run("maintenance", "before-stop", "consul", "--wait", "10m", "--for", "5m")
+    assert [each.muted() for each in both] == [["n1"], muted]

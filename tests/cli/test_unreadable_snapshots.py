@@ -7,7 +7,7 @@ from raft_exporter.cli.diagnosis import snapshots
 from tests.cli.commands import run
 from tests.web.fake_sidecar import FakeSidecar, offline_check
 
-pytestmark = pytest.mark.usefixtures("clock")
+pytestmark = pytest.mark.usefixtures("restart_clock")
 
 ASSUMED = "This assumes that n1 can start from its snapshots."
 COMMANDS = pytest.mark.parametrize("command", ["safe-to-restart", "maintenance start --wait 0s --author ann"])

@@ -20,6 +20,8 @@ STEPS = {
     "rpm removal": ["preremove 0", "postremove 0"],
     "deb purge": ["preremove remove", "postremove remove", "postremove purge"],
 }
+REMOVAL = ["disable", "disable", "disable", "stop", "stop"]
+"""For the sidecar, its template, and the unit that delays a stop."""
 
 
 def run(root, steps):
@@ -30,7 +32,7 @@ def run(root, steps):
         text = text.replace("-g raft-exporter", f"-g {os.getgid()}")
         commands = 'systemctl() { echo "$@"; }; alias systemd-sysusers=true\n'
         printed += subprocess.check_output(["sh", "-c", commands + text, name, argument], cwd=root, text=True)
-    return re.findall(r"(\S+) raft-exporter", printed)
+    return re.findall(r"(\S+) raft-", printed)
 
 
 @pytest.mark.parametrize(
@@ -38,9 +40,9 @@ def run(root, steps):
     [
         ("deb upgrade", ["try-restart"], FILES),
         ("rpm upgrade", ["try-restart"], FILES),
-        ("deb removal", ["disable", "disable", "stop"], FILES),
-        ("rpm removal", ["disable", "disable", "stop"], FILES),
-        ("deb purge", ["disable", "disable", "stop"], set()),
+        ("deb removal", REMOVAL, FILES),
+        ("rpm removal", REMOVAL, FILES),
+        ("deb purge", REMOVAL, set()),
     ],
 )
 def test_only_a_removal_stops_the_sidecar_and_only_a_purge_deletes_its_files(tmp_path, change, actions, kept):

@@ -1,0 +1,150 @@
+"""The command with which raft-stop-in-turn@.service delays the stop of a server."""
+
+from types import SimpleNamespace
+
+import pytest
+from msgspec.structs import replace
+
+from raft_exporter.cli import orderly_stop
+from raft_exporter.cluster.evidence import Suffrage
+from raft_exporter.runtime import unix_socket
+from raft_exporter.runtime.errors import ClientError
+from raft_exporter.web.client import SidecarClient
+from tests.cli.commands import run
+from tests.cli.conftest import AT
+from tests.web.fake_sidecar import FakeSidecar, offline_check
+
+STOP = ("maintenance", "before-stop", "consul", "--wait", "10m", "--for", "5m")
+JOBS = """\
+ 71 consul.service                   restart waiting
+ 72 raft-stop-in-turn@consul.service restart running
+"""
+NO_LEADER = replace(offline_check("n2"), check="no_leader")
+
+
+@pytest.fixture(autouse=True)
+def clock(restart_clock, monkeypatch):
+    monkeypatch.setattr(SidecarClient, "first_seconds_left", lambda _: 0.0)
+    return restart_clock
+
+
+@pytest.fixture(autouse=True)
+def jobs(monkeypatch):
+    """The lines of ``systemctl list-jobs``."""
+    jobs = [JOBS]
+    output = SimpleNamespace(text=lambda: "".join(jobs))
+    monkeypatch.setattr(orderly_stop, "ProgramOutput", lambda *_, **__: output)
+    return jobs
+
+
+@pytest.fixture(autouse=True)
+def facts(monkeypatch):
+    """The fields of the sidecar's advice. At first, another server restarts."""
+    facts, usual = (
+        {"safe": False, "reasons": ("n3 is offline.",), "leader": False},
+        FakeSidecar.restart_advice,
+    )
+    monkeypatch.setattr(FakeSidecar, "restart_advice", lambda self, peer: replace(usual(self, peer), **facts))
+    return facts
+
+
+def change(sidecar, part, **fields):
+    view = sidecar.view
+    if part == "own":
+        sidecar.view = replace(view, members=(replace(view.members[0], **fields), *view.members[1:]))
+    else:
+        sidecar.view = replace(view, **{part: replace(getattr(view, part), **fields)})
+
+
+def waited(clock):
+    """Run the command, and return the seconds for which it has delayed the stop."""
+    assert run(*STOP).exit_code == 0
+    return clock.now - 100.0
+
+
+def test_a_stop_waits_for_its_turn_and_the_rest_of_the_wait_mutes_nothing(sidecar, clock, facts):
+    clock.at = [(5.0, lambda: facts.update(safe=True, reasons=()))]
+    assert waited(clock) == 7.0
+    (override,) = sidecar.overrides.active()
+    assert (override.peer, override.until_online, round(override.expires_at - AT)) == ("n1", True, 300.0)
+
+
+def test_the_server_stops_anyway_after_the_wait_and_is_not_muted(sidecar, clock):
+    result = run(*STOP, "--wait", "20s")
+    assert (clock.now, [*sidecar.overrides.active()]) == (120.0, [])
+    assert "consul stops without its turn" in result.stderr
+
+
+def test_the_leader_asks_after_the_followers(sidecar, clock, facts):
+    facts.update(safe=True, reasons=(), leader=True)
+    asked = []
+    clock.at = [(5.0, lambda: asked.extend(sidecar.overrides.active()))]
+    assert (waited(clock), asked) == (7.0, [])
+
+
+@pytest.mark.parametrize(
+    ("part", "fields"),
+    [
+        ("own", {"sealed": True}),
+        ("own", {"starting": True}),
+        ("own", {"suffrage": Suffrage.NONVOTER}),
+        ("node", {"removed": True}),
+        ("quorum", {"lost": True}),
+        ("quorum", {"voters": 1}),
+        ("health", {"alone": True}),
+        ("health", {"writes": False, "checks": (NO_LEADER,)}),
+        ("health", {"checks": (replace(NO_LEADER, check="data_lost"),)}),
+        ("health", {"checks": (replace(NO_LEADER, check="two_clusters"),)}),
+    ],
+    ids=str,
+)
+def test_a_stop_does_not_wait_unless_a_working_server_helps_a_working_cluster(sidecar, clock, part, fields):
+    change(sidecar, part, **fields)
+    assert (waited(clock), [*sidecar.overrides.entries()]) == (0.0, [])
+
+
+def test_a_repair_does_not_wait_even_if_it_is_refused(sidecar, clock, facts):
+    facts["repair"] = True
+    assert waited(clock) == 0.0
+
+
+def test_a_host_whose_sidecar_is_down_does_not_wait(clock, monkeypatch, tmp_path):
+    monkeypatch.setattr(unix_socket, "LOCAL_URL", f"unix:{tmp_path}/none")
+    assert waited(clock) == 0.0
+
+
+def test_the_stop_of_the_unit_alone_starts_no_maintenance(sidecar, clock, jobs):
+    jobs[:] = JOBS.splitlines()[1:]
+    assert (waited(clock), [*sidecar.overrides.entries()]) == (0.0, [])
+
+
+def test_the_election_after_the_stop_of_the_leader_releases_no_other_server(sidecar, clock):
+    change(sidecar, "health", writes=False, confirming=(NO_LEADER,))
+    assert run(*STOP, "--wait", "15s").exit_code == 0
+    assert clock.now == 115.0
+
+
+@pytest.mark.parametrize(("lasts", "expected"), [(3.0, 20.0), (60.0, 10.5)])
+def test_only_a_lasting_loss_of_the_quorum_ends_the_wait(sidecar, clock, lasts, expected):
+    clock.at = [
+        (1.0, lambda: change(sidecar, "quorum", lost=True)),
+        (1.0 + lasts, lambda: change(sidecar, "quorum", lost=False)),
+    ]
+    run(*STOP, "--wait", "20s")
+    assert (clock.now - 100.0, [*sidecar.overrides.active()]) == (expected, [])
+
+
+def test_the_wait_ends_if_the_sidecar_dies(sidecar, clock, monkeypatch):
+    def fail(*_, **__):
+        raise ClientError("no answer")
+
+    clock.at = [(1.0, lambda: monkeypatch.setattr(SidecarClient, "_fetch", fail))]
+    assert waited(clock) == 10.5
+
+
+def test_a_sidecar_that_the_same_upgrade_has_restarted_gets_its_first_seconds(sidecar, clock, monkeypatch):
+    monkeypatch.setattr(SidecarClient, "first_seconds_left", lambda _: 8.0)
+    change(sidecar, "health", alone=True)
+    clock.at = [(2.0, lambda: change(sidecar, "health", alone=False))]
+    run(*STOP, "--wait", "10s")
+    assert clock.now == 112.0
