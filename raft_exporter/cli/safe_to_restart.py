@@ -151,12 +151,12 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
     """Call ``ask`` until the restart has been safe for ``_CONFIRMED_AFTER`` seconds, and return its advice.
 
     After ``patience`` seconds, return a refusal instead. Meanwhile, print to standard error what the command
-    is waiting for, each time that changes in more than a number.
+    is waiting for: each reason when it appears, or changes in more than a number.
     """
     began = time.monotonic()
     chosen: list[str] = []
     safe_since = began
-    shown = ""
+    shown: set[str] = set()
     while True:
         now = time.monotonic()
         try:
@@ -164,9 +164,9 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
         except ClientError as error:
             if now - began >= patience or isinstance(error, UnknownMemberError):
                 raise
-            chosen, obstacle = [], str(error)
+            chosen, obstacles = [], [str(error)]
         else:
-            obstacle, ids = _obstacle(advice), [each.id for each in advice.values()]
+            obstacles, ids = _obstacles(advice), [each.id for each in advice.values()]
             if not are_safe(advice.values()):
                 chosen = []
                 if now - began >= patience:
@@ -175,15 +175,14 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
                 chosen, safe_since = ids, now
             elif now - safe_since >= _CONFIRMED_AFTER:
                 return advice
-        if obstacle and _NUMBER.sub("#", obstacle) != shown:
-            show(f"waiting, {duration(began + patience - now)} left: {obstacle}", err=True)
-            shown = _NUMBER.sub("#", obstacle)
+        present = {_NUMBER.sub("#", each): each for each in obstacles}
+        if new := [text for key, text in present.items() if key not in shown]:
+            show(f"waiting, {duration(began + patience - now)} left: {' '.join(new)}", err=True)
+        shown = set(present) or shown
         time.sleep(_INTERVAL)
 
 
-def _obstacle(advice: Mapping[str, RestartAdvice]) -> str:
-    return " ".join(
-        f"{system and f'{system}: '}{' '.join(each.reasons)}"
-        for system, each in advice.items()
-        if each.reasons
-    )
+def _obstacles(advice: Mapping[str, RestartAdvice]) -> list[str]:
+    return [
+        f"{system and f'{system}: '}{reason}" for system, each in advice.items() for reason in each.reasons
+    ]

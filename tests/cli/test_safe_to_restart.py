@@ -173,3 +173,16 @@ def test_a_reason_is_printed_again_only_if_more_than_a_number_changes(
     advise(requests_mock, "n2", first)
     clock.at = [(10.0, lambda: advise(requests_mock, "n2", then))]
     assert len(ask("n2", "--wait", "3m").stderr.splitlines()) == lines
+
+
+def test_a_reason_is_not_printed_again_when_another_one_comes_or_goes(requests_mock, clock):
+    advise(requests_mock, "n2", "n3 is offline.")
+    clock.at = [
+        (10.0, lambda: advise(requests_mock, "n2", "n3 is offline.", "n1 is behind.")),
+        (20.0, lambda: advise(requests_mock, "n2", "n1 is behind.", "n3 is offline.")),
+        (30.0, lambda: advise(requests_mock, "n2", "n1 is behind.")),
+    ]
+    assert ask("n2", "--wait", "3m").stderr.splitlines() == [
+        "waiting, 3m00s left: n3 is offline.",
+        "waiting, 2m50s left: n1 is behind.",
+    ]
