@@ -60,7 +60,8 @@ def why_no_turn(client: SidecarClient) -> str:
         return "the cluster has no quorum"
     if active & _ABOUT_DATA or (health.writes is False and active & ABOUT_WRITES):
         return "the cluster needs a repair"
-    if (view.quorum.voters or 0) < _FEWEST_VOTERS:
+    # Consul's autopilot removes a voter whose host reboots. That voter returns, so it still counts here.
+    if max(view.quorum.voters or 0, view.quorum.expected_voters or 0) < _FEWEST_VOTERS:
         return "the cluster has too few voters to spare one"
     return ""
 

@@ -124,6 +124,12 @@ def test_the_election_after_the_stop_of_the_leader_releases_no_other_server(side
     assert clock.now == 115.0
 
 
+def test_a_stop_waits_for_a_rebooting_voter_that_the_autopilot_has_removed(sidecar, clock):
+    change(sidecar, "quorum", voters=2, expected_voters=3)
+    run(*STOP, "--wait", "15s")
+    assert clock.now == 115.0
+
+
 @pytest.mark.parametrize(("lasts", "expected"), [(3.0, 20.0), (60.0, 10.5)])
 def test_only_a_lasting_loss_of_the_quorum_ends_the_wait(sidecar, clock, lasts, expected):
     clock.at = [

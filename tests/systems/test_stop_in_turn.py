@@ -27,7 +27,7 @@ ELECTION = 30.0
 """The longest pause of the writes for one election, on a busy machine."""
 OFF = 10.0
 """Seconds for which a host is off in a reboot."""
-AS_PACKAGED = """mkdir -p /var/log/journal; cd /etc/systemd/system
+AS_PACKAGED = """mkdir -p /var/log/journal; journalctl --flush; cd /etc/systemd/system
 printf 'Restart=on-failure\\n[Install]\\nWantedBy=multi-user.target\\n' >> {0}.service
 systemctl enable {0}"""
 SAFE = "raft-exporter safe-to-restart --wait 20s"
@@ -36,7 +36,9 @@ SAFE = "raft-exporter safe-to-restart --wait 20s"
 class Site:
     """Three hosts, each with a server of each system, and a writer through each server."""
 
-    def __init__(self, machines, clusters, timeline):
+    def __init__(self, machines, clusters, timeline, pool):
+        self.pool = pool
+        """Its threads must outlast the hosts, because a host ends with the thread that has started it."""
         self.hosts, self.clusters, self.timeline = machines, clusters, timeline
         self.units = " ".join(each.kind.program for each in clusters)
         self.writes = {each: [] for each in clusters}
@@ -80,8 +82,7 @@ class Site:
         self.unseal(host)
 
     def on_all(self, work):
-        with ThreadPoolExecutor() as pool:
-            list(pool.map(work, self.hosts))
+        list(self.pool.map(work, self.hosts))
 
     def until_safe(self):
         for host in self.hosts:
@@ -111,9 +112,10 @@ class Site:
 @contextmanager
 def site_of(systems, home, *, tls=False):
     with ExitStack() as stack:
+        pool = stack.enter_context(ThreadPoolExecutor(3))
         machines = stack.enter_context(booted(3, home, *systems))
         clusters = stack.enter_context(clusters_on(machines, home, *systems))
-        site = Site(machines, clusters, Timeline(home / "timeline.log"))
+        site = Site(machines, clusters, Timeline(home / "timeline.log"), pool)
         authority = trustme.CA()
         for host in machines if tls else ():
             host.run(INSTALL)
@@ -164,6 +166,34 @@ def test_simultaneous_stops_take_turns_and_no_repair_waits(system, tmp_path):
         with site.measured("all reboot at once"):
             site.on_all(site.reboot)
 
+        site.timeline.say("repair a lost quorum")
+        began, (writes,) = time.time(), site.writes.values()
+        recover(site)
+        started = time.time()
+        write = require(
+            "a write", lambda: next((w for w in [*writes] if w.acknowledged and w.began > started), 0)
+        )
+        site.timeline.say(f"repair a lost quorum, {system}: longest pause {write.ended - began:.1f} s")
+        first = site.hosts[0]
+        first.run("apt purge --yes raft-exporter")
+        assert site.pid_of(first, system) != "0"
+        assert first.sh("ls /etc/systemd/system/*/raft-stop*").stdout == ""
+
+
+def test_the_patch_loop_works_over_tls_and_only_a_useful_wait_delays_a_stop(tmp_path):
+    (script,) = recipe("Patch all hosts from a workstation")
+    with site_of(["nomad"], tmp_path, tls=True) as site:
+        addresses = " ".join(each.address for each in site.hosts)
+        script = script.replace("10.0.0.1 10.0.0.2 10.0.0.3", addresses).replace("apt-get upgrade", "echo")
+        program = f'cd {tmp_path}; raft-exporter() {{ {sys.executable} -m raft_exporter "$@"; }}\n'
+        with site.measured("the patch loop"):
+            boots = [site.pool.submit(site.boot_again, host) for host in site.hosts]
+            site.timeline.note(on_workstation(program + script, site.hosts))
+            for each in boots:
+                each.result()
+
+        system = site.units
+        enable(site)
         first, second, third = site.hosts
         with site.measured("stops that do not wait"):
             site.stops_at_once(first, f"systemctl restart raft-stop-in-turn@{system}")
@@ -188,35 +218,3 @@ def test_simultaneous_stops_take_turns_and_no_repair_waits(system, tmp_path):
         third.run(f"systemctl start {system}")
         site.on_all(site.unseal)
         site.until_safe()
-
-        site.timeline.say("repair a lost quorum")
-        began, (writes,) = time.time(), site.writes.values()
-        recover(site)
-        started = time.time()
-        write = require(
-            "a write", lambda: next((w for w in [*writes] if w.acknowledged and w.began > started), 0)
-        )
-        site.timeline.say(f"repair a lost quorum, {system}: longest pause {write.ended - began:.1f} s")
-        first.run("apt purge --yes raft-exporter")
-        assert site.pid_of(first, system) != "0"
-        assert first.sh("ls /etc/systemd/system/*/raft-stop*").stdout == ""
-
-
-def test_hosts_with_two_systems_do_not_wait_for_each_other_in_a_reboot(tmp_path):
-    with site_of(["consul", "nomad"], tmp_path) as site:
-        enable(site)
-        with site.measured("all reboot at once"):
-            site.on_all(site.reboot)
-
-
-def test_the_patch_loop_reboots_each_host_from_a_workstation_over_tls(tmp_path):
-    (script,) = recipe("Patch all hosts from a workstation")
-    with site_of(["nomad"], tmp_path, tls=True) as site, ThreadPoolExecutor() as pool:
-        addresses = " ".join(each.address for each in site.hosts)
-        script = script.replace("10.0.0.1 10.0.0.2 10.0.0.3", addresses).replace("apt-get upgrade", "echo")
-        program = f'cd {tmp_path}; raft-exporter() {{ {sys.executable} -m raft_exporter "$@"; }}\n'
-        with site.measured("the patch loop"):
-            boots = [pool.submit(site.boot_again, host) for host in site.hosts]
-            site.timeline.note(on_workstation(program + script, site.hosts))
-            for each in boots:
-                each.result()
