@@ -175,6 +175,31 @@ def before_stop(unit: str, seconds: float, patience: float) -> None:
         show(f"not waiting for a turn of {unit}: {error}")
 
 
+@maintenance.command(hidden=True)
+@click.argument("unit")
+def after_start(unit: str) -> None:
+    """End the maintenance of before-stop, if UNIT has restarted too quickly for the sidecars to notice.
+
+    A small Consul server needs less than a second. Its turn would then last until the maintenance expires.
+    """
+    author, reason = _texts_for(unit)
+    on_host = SidecarChoice(None, None, TlsConfig()).all(with_copies=True)
+    for client in orderly_stop.sidecars_of([unit], on_host).values():
+        with suppress(ClientError):
+            view = client.cluster()
+            override = _override_of(client, view.node.id or "")
+            if override is None or (override.author, override.reason) != (author, reason):
+                continue
+            is_unnoticed = orderly_stop.stays_online(client, (view.at or time.time()) - override.set_at)
+            if is_unnoticed and _is_active(client, override.peer, override, (author, reason)):
+                client.clear_override(override.peer, author, "the server is back")
+
+
+def _texts_for(unit: str) -> tuple[str, str]:
+    """Return the author and the reason of the maintenance for the stop of a unit."""
+    return "systemd", f"stop of {unit}"
+
+
 def _wait_before_stop(unit: str, seconds: float, patience: float) -> None:
     stopping = orderly_stop.stopping_units()
     if unit not in stopping:
@@ -200,7 +225,7 @@ def _wait_before_stop(unit: str, seconds: float, patience: float) -> None:
         watch.check()
         return {}
 
-    author, reason = "systemd", f"stop of {unit}"
+    author, reason = _texts_for(unit)
     turns, advice = _take_turns(
         clients,
         THIS_NODE,

@@ -14,6 +14,7 @@ from typing import Final
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.restarted_servers import THIS_NODE
 from raft_exporter.cluster.evidence import Suffrage
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import ABOUT_WRITES
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.quorum import TWO_CLUSTERS
@@ -24,6 +25,8 @@ _LASTING: Final = 10.0
 """Seconds for which a reason to end the wait must last. One late answer must not release a server."""
 _LEADER_QUEUES_AFTER: Final = 5.0
 """Seconds by which the leader asks later. If all servers stop at once, it is last, with only one election."""
+_SETTLED: Final = 20.0
+"""Seconds for which a server must stay online after a restart that its sidecar has not seen."""
 _FEWEST_VOTERS: Final = 3
 _ABOUT_DATA: Final = {DATA_LOST.name, TWO_CLUSTERS.name}
 
@@ -85,6 +88,19 @@ def let_followers_go_first(client: SidecarClient) -> None:
     """Pause for a moment if the sidecar's server is the leader. The oldest request gets the next turn."""
     if client.restart_advice(THIS_NODE).leader:
         time.sleep(_LEADER_QUEUES_AFTER)
+
+
+def stays_online(client: SidecarClient, since: float) -> bool:
+    """Return whether the sidecar's server has been online for ``since`` seconds, and then stays online."""
+    began = time.monotonic()
+    while True:
+        waited = time.monotonic() - began
+        own = next((each for each in client.cluster().members if each.own), None)
+        if own is None or own.judged_state is not State.ONLINE or own.since_seconds < since + waited:
+            return False
+        if waited >= _SETTLED:
+            return True
+        time.sleep(1.0)
 
 
 class TurnWatch:

@@ -154,3 +154,18 @@ def test_a_sidecar_that_the_same_upgrade_has_restarted_gets_its_first_seconds(si
     clock.at = [(2.0, lambda: change(sidecar, "health", alone=False))]
     run(*STOP, "--wait", "10s")
     assert clock.now == 112.0
+
+
+@pytest.mark.parametrize(
+    ("online_for", "author", "waits", "is_ended"),
+    [(3600.0, "systemd", 20.0, True), (1.0, "systemd", 0.0, False), (3600.0, "ann", 0.0, False)],
+    ids=["unnoticed", "noticed", "of a person"],
+)
+def test_a_restart_that_no_sidecar_has_noticed_passes_the_turn_on(
+    sidecar, clock, *, online_for, author, waits, is_ended
+):
+    run("override", "set", "n1", "ignore", "--for", "5m", "--author", author, "--reason", "stop of consul")
+    sidecar.view = replace(sidecar.view, at=AT + 3.0)
+    change(sidecar, "own", since_seconds=online_for)
+    assert run("maintenance", "after-start", "consul").exit_code == 0
+    assert (clock.now - 100.0, not [*sidecar.overrides.active()]) == (waits, is_ended)

@@ -58,7 +58,7 @@ def test_systemd_accepts_the_unit(analyze, drop_ins):
 @pytest.mark.lab
 def test_systemd_accepts_the_unit_that_delays_a_stop(tmp_path):
     instance = tmp_path / "raft-stop-in-turn@consul.service"
-    instance.write_text((FOLDER / "raft-stop-in-turn@.service").read_text())
+    instance.write_text((FOLDER / "raft-stop-in-turn@.service").read_text().replace(PROGRAM, "/usr/bin/env"))
     command = [find("systemd-analyze"), "verify", "--man=no", instance]
     result = subprocess.run(command, capture_output=True, text=True, check=False, timeout=30)
     assert (result.returncode, result.stderr) == (0, "")
