@@ -29,11 +29,17 @@ firewall spares the open connections, and writes stop later for another reason.
 With ``--family data``, a busy leader is cut off, paused or restarted, and keeps entries that are not
 committed. Meanwhile, other servers restart, sidecars lose their store, and reports come late.
 
+With ``--family restarts``, an operator restarts the servers in turn, each after its yes, and writes if the
+answer needs that. A voter applies nothing, has a hung disk in an idle cluster, or does not come back from its
+restart. Its sidecar can die too. Only the answers are judged here, and no states or notifications.
+
 Each sidecar is asked twice per second. Its answer may be about the last 5 s, because it needs that long to
 notice a change. The rules:
 
 * A restart that is called safe keeps the quorum, and no two maintenances may begin at the same time. With
   reports turned off, a yes may assume the links between the other voters, if it states that.
+* No yes needs a voter that has failed to return from a restart, or that could not store or apply an entry for
+  16 s. Five voters keep one in reserve. The repair of a faulty server is exempt.
 * If writes fail for 30 s, or the next failure would stop them for a minute without a maintenance, a page
   follows within 30 s. It fires without a gap until that is over, and no sidecar reports ``ok``. If a voter
   restarts in that minute and its main loop stays silent, the time to catch up replaces the minute.
@@ -57,7 +63,7 @@ notice a change. The rules:
 * Sidecars that receive the reports of the same sidecars agree on leader, writes and problems within 4 s.
   They are not compared while one of them still counts a late report.
 * No yes for a working voter relies on a voter that has dropped out in the last 30 s, or 90 s after three
-  dropouts. When all faults are over, each restart is called safe, or only waits for that time.
+  dropouts. When all faults are over, each restart is called safe, or only waits for that time or a page.
 * With five voters, reports and no firewall, each member has its expected state.
 
 With ``--twice``, each incident is played twice, with more than 15 minutes of calm between. The only rule is

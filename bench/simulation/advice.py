@@ -26,6 +26,8 @@ AGREED: Final = 4.0
 KEEPS_UP: Final = 30.0
 KEEPS_UP_AFTER_THREE: Final = 90.0
 """Seconds for which a voter must work after a dropout, and after three dropouts in five minutes."""
+PROOF_LASTS: Final = 16.0
+"""Seconds for which a fault can hide behind the last entry: 15, and one between two readings of the index."""
 
 
 def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
@@ -55,11 +57,44 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
             yield Violation(Invariant.FALSE_RECOVERY, f"{node}, {_text(span)}")
         for span in _spans(each.at for each in answers if each.quorum_lost and commits(each.at)):
             yield Violation(Invariant.FALSE_QUORUM_LOST, f"{node}, {_text(span)}")
+    yield from _broken_promises(world, history)
     yield from _reliance_on_dropouts(world, history)
     yield from _false_texts(world, history)
     yield from _two_reservations(world, history)
     yield from _disagreements(history)
     yield from _no_permission(world, history)
+
+
+def _broken_promises(world: World, history: Answers) -> Iterator[Violation]:
+    """Yield each yes that needs a voter that can't store or apply, or that has failed to return.
+
+    Five voters need one in reserve. A repair needs no proofs, but its server must really have a fault.
+    """
+    script = world.script
+    needed = script.majority + (len(script.nodes) >= 5)
+    hidden = {node: world.disk_hung[node].joined(world.not_applying[node]) for node in script.nodes}
+    knowable = {node: Spans((start + PROOF_LASTS, end) for start, end in of) for node, of in hidden.items()}
+
+    def is_well(node: str, at: float) -> bool:
+        return world.stores(node, at) and world.serves(node, at)
+
+    def broken(peer: str, answer: Answer) -> Invariant | None:
+        if peer not in answer.safe:
+            return None
+        if peer in answer.repairs and not _lasted(lambda at: is_well(peer, at), answer.at):
+            return None
+        able = [node for node in script.nodes if node != peer and answer.at not in knowable[node]]
+        if len(able) < needed:
+            return Invariant.UNSAFE_RESTART
+        is_enough = sum(answer.at not in world.not_back[node] for node in able) >= needed
+        return None if is_enough else Invariant.RELIES_ON_LOST
+
+    for asked, answers in history.answers.items() if script.gives_proofs else ():
+        for peer in script.nodes:
+            found = [(broken(peer, answer), answer.at) for answer in answers]
+            for invariant in (Invariant.UNSAFE_RESTART, Invariant.RELIES_ON_LOST):
+                for span in _spans(at for each, at in found if each is invariant):
+                    yield Violation(invariant, f"{asked} about {peer} without a proof, {_text(span)}")
 
 
 def _reliance_on_dropouts(world: World, history: Answers) -> Iterator[Violation]:
@@ -173,7 +208,7 @@ def _differences(one: Answer, other: Answer) -> Iterator[str]:
 def _no_permission(world: World, history: Answers) -> Iterator[Violation]:
     """A sidecar that always says no would break no other rule. At the end, all faults are over.
 
-    A voter that has dropped out may still be waiting then. That is the only reason for a no that is accepted.
+    A voter that has dropped out may still be waiting then, or its page be open. No other no is accepted.
     """
     script = world.script
     if script.without_reports or script.only_sidecar or script.jitter or script.slow:

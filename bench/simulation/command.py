@@ -33,6 +33,7 @@ from bench.simulation.needed import watched_for
 from bench.simulation.operators import Answers, ask
 from bench.simulation.pager import wrong_notifications
 from bench.simulation.random_faults import Fault, end_of, script_of
+from bench.simulation.rolling_restart import with_operators_steps
 from bench.simulation.scenarios import FAMILIES, scenario
 from bench.simulation.truth import Truth
 from bench.simulation.twice import play_twice, seconds_of_plays
@@ -88,12 +89,16 @@ class Result(Struct, frozen=True):
 
 def run(seed: int, faults: Sequence[Fault], until: float) -> tuple[World, Answers]:
     """Simulate a cluster with these faults. After ``until`` seconds, only its alerts are watched."""
+    faults = with_operators_steps(seed, faults)
     world = World(script_of(faults, until, seed))
-    return world, ask(World(script_of(faults, until + watched_for(world.script), seed)), until)
+    watched = 0.0 if world.script.gives_proofs else watched_for(world.script)
+    return world, ask(World(script_of(faults, until + watched, seed)), until)
 
 
 def check(world: World, history: Answers) -> list[Violation]:
     """Return all broken invariants."""
+    if world.script.gives_proofs:  # the judges of states and notifications do not know the hidden faults
+        return [*wrong_advice(world, history), *false_data_losses(world, history)]
     judges = _wrong_states, wrong_advice, wrong_notifications, wrong_figures, false_data_losses
     return [violation for judge in judges for violation in judge(world, history)]
 
@@ -200,7 +205,7 @@ def replay(seed: int, numbers: Sequence[int], mode: Mode) -> None:
     faults = mode.faults(seed)
     until = end_of(faults)
     chosen = [fault for number, fault in enumerate(faults, 1) if not numbers or number in numbers]
-    for fault in chosen:
+    for fault in with_operators_steps(seed, chosen):
         print(fault)
     if mode.twice:
         print(*(each.text for each in play_twice(seed, chosen, until)), sep="\n")

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, cast
 
 from msgspec import to_builtins
@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from bench.shared.simulator.raft import History
 from bench.shared.simulator.sidecars import Kept, Sidecar, Simulation, StateHistory
-from bench.shared.simulator.spans import Spans
+from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
@@ -33,10 +33,11 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
 )
 from raft_exporter.cluster.override import IGNORE, Override
-from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.inputs import write_probe
+from raft_exporter.health.inputs.profile import GO_SERVICE
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -52,6 +53,8 @@ INTERVAL: Final = 0.5
 OWN_WRITES: Final = "failed writes through its own server"
 _LOW_DISK: Final = 100 << 20
 _FREE_DISK: Final = 100 << 30
+_WAITS: Final = "must first keep up", "its page is still open"
+"""The reasons for a refusal that end by themselves."""
 _FROM_API: Final = (
     ClusterIdentity,
     Configuration,
@@ -85,9 +88,11 @@ class Answer(NamedTuple):
     contradictions: tuple[str, ...] = ()
     denies_writes: bool = False
     waiting: frozenset[str] = frozenset()
-    """The members whose restart only waits until other voters have kept up for long enough."""
+    """The members whose restart only waits until other voters have kept up, and their pages have ended."""
     calls_blocked: bool = False
     """A field or a text says that writes are blocked."""
+    repairs: frozenset[str] = frozenset()
+    """The members whose restart counts as a repair."""
 
     def __str__(self) -> str:
         flags = [name for name in ("quorum_lost", "has_file", "reserved") if getattr(self, name)]
@@ -158,9 +163,31 @@ def ask(world: World, until: float, *, raft: History | None = None, only: Spans 
     return answers
 
 
+def wait_for(
+    world: World, node: str, span: Span, is_enough: Callable[[RestartAdvice, float], bool]
+) -> tuple[RestartAdvice, float] | None:
+    """Ask a host about its own restart during a ``span``. Return the first answer that is enough, and when."""
+    simulation = _Simulation(world, None)
+    found: list[tuple[RestartAdvice, float]] = []
+
+    def ask_once(now: float) -> None:
+        sidecar = cast("_Sidecar", simulation.sidecars[node])
+        answers = now not in world.not_running(node) and node in sidecar.state.members
+        if answers and is_enough(restart := sidecar.own_restart(now), now):
+            found.append((restart, now))
+        if found or now + INTERVAL >= span[1]:
+            simulation.stop()
+        else:
+            simulation.at(now + INTERVAL, ask_once)
+
+    simulation.at(span[0], ask_once)
+    simulation.run()
+    return found[0] if found else None
+
+
 def _only_waits(reasons: tuple[str, ...]) -> bool:
     """The last two reasons state the risk, and that the refusal ends by itself."""
-    return len(reasons) > 2 and all("must first keep up" in reason for reason in reasons[:-2])
+    return len(reasons) > 2 and all(any(wait in reason for wait in _WAITS) for reason in reasons[:-2])
 
 
 def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
@@ -189,6 +216,7 @@ class _Sidecar(Sidecar):
     ) -> None:
         self._health = HealthChecks()
         self._unserved_since: float | None = None
+        self._forwarded_at: float | None = None
         self._probe: SimulatedWriteProbe | None = None
         self._api_closed = Spans(simulation.world.script.api_closed[node])
         self._token_refused = Spans(simulation.world.script.token_refused[node])
@@ -209,7 +237,10 @@ class _Sidecar(Sidecar):
         script = self.world.script
         is_plain = node in script.plain_sidecars
         restart_time = 0.0 if is_plain else script.restart_time
-        self._settings = SidecarStatus(uses_reports=script.uses_reports, restart_time=restart_time)
+        profile = replace(GO_SERVICE, takes_any_write=script.gives_proofs)
+        self._settings = SidecarStatus(
+            uses_reports=script.uses_reports, restart_time=restart_time, profile=profile
+        )
         first = now + self._phase * write_probe.INTERVAL
         if script.write_probe and not is_plain:
             self._probe = SimulatedWriteProbe(self.world, self.raft, node, first)
@@ -245,6 +276,10 @@ class _Sidecar(Sidecar):
         """Return the overrides in its report."""
         return [override.as_sent(self._wall()) for override in self.overrides.entries()]
 
+    def own_restart(self, now: float) -> RestartAdvice:
+        """Ask only what ``safe-to-restart`` asks."""
+        return restart_advice(self.state, self._health, self.node, self._time(now))
+
     def answer(self, now: float) -> Answer:
         """Ask what the commands ask."""
         state, observed = self.state, self._time(now)
@@ -271,7 +306,8 @@ class _Sidecar(Sidecar):
             has_file=any("peers.json" in step for step in recovery_steps),
             safe=frozenset(each.id for each in restarts if each.safe),
             waiting=frozenset(each.id for each in restarts if _only_waits(each.reasons)),
-            assumed=frozenset(restart.id for restart in restarts if restart.unchecked),
+            assumed=frozenset(restart.id for restart in restarts if "reach each other" in restart.unchecked),
+            repairs=frozenset(each.id for each in restarts if each.repair),
             reserved=any(
                 each.id == self.node and each.id in state.overrides and each.safe and each.reserved
                 for each in restarts
@@ -295,6 +331,8 @@ class _Sidecar(Sidecar):
     def _observed(self, evidence: Evidence, now: float) -> None:
         if isinstance(evidence, _FROM_API) and now in self._api_closed:
             return
+        if isinstance(evidence, NodeStatus) and self.world.script.gives_proofs:
+            evidence = self._with_forwarding(evidence, now)
         if isinstance(evidence, _FROM_API) and self.world.script.is_secured:
             self._observed_by_polls(evidence, now)
             return
@@ -307,6 +345,15 @@ class _Sidecar(Sidecar):
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
+
+    def _with_forwarding(self, status: NodeStatus, now: float) -> NodeStatus:
+        """Test whether a follower gets a read served by its leader. A read needs no disk."""
+        world, leader = self.world, status.leader_id
+        if leader and leader != self.node and now not in world.not_back[self.node]:
+            works = world.works(leader, now) and world.serves(leader, now)
+            self._forwarded_at = now if works and world.reaches(self.node, leader, now) else self._forwarded_at
+        age = None if self._forwarded_at is None else now - self._forwarded_at
+        return replace(status, tests_requests=True, forwarded_age=age, fsm_pending=None)
 
     def _observed_by_polls(self, evidence: Evidence, now: float) -> None:
         """Take what the API of a secured server shows: no heartbeats, and little without a token."""

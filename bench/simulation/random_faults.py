@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import random
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum
 from math import ceil
 from typing import Final, NamedTuple
@@ -74,6 +74,13 @@ class FaultKind(StrEnum):
     NAMES_LEADER = "the servers name their leader without a token"
     PENDING_WRITES = "a leader that loses its majority has 60 writes pending"
     RESETS_APPLIED = "a restart resets the applied index"
+    DISK_HANGS = "disk hangs, and the main loop with the next entry"
+    NOT_APPLYING = "stores entries, but applies none"
+    NO_RETURN = "serves no request after a restart"
+    STUCK_START = "neither stores an entry nor serves a request after a restart"
+    ONE_WRITE = "somebody writes once"
+    GIVES_PROOFS = "the sidecars test requests, and demand a write of an idle cluster"
+    OPERATOR = "restarted in this order, each after its yes"
 
 
 _FAILURES: Final = list(FaultKind)[: list(FaultKind).index(FaultKind.FIREWALL)]
@@ -81,7 +88,7 @@ _SETTINGS: Final = {
     *(FaultKind.THREE_VOTERS, FaultKind.NON_VOTERS, FaultKind.NO_REPORTS, FaultKind.PLAIN_SIDECAR),
     *(FaultKind.WRITES, FaultKind.WRITE_PROBE, FaultKind.NO_STORE, FaultKind.RESTART_TIME),
     *(FaultKind.SHARED_OVERRIDES, FaultKind.ONLY_SIDECAR, FaultKind.SECURED, FaultKind.NAMES_LEADER),
-    *(FaultKind.PENDING_WRITES, FaultKind.RESETS_APPLIED),
+    *(FaultKind.PENDING_WRITES, FaultKind.RESETS_APPLIED, FaultKind.GIVES_PROOFS),
 }
 """What holds for the whole simulation."""
 _TWO_NODES: Final = {FaultKind.CUT_ONE_WAY, FaultKind.CUT_LINK}
@@ -130,6 +137,7 @@ _FLAGS: Final = {
     FaultKind.SECURED: "is_secured",
     FaultKind.NAMES_LEADER: "names_leader",
     FaultKind.RESETS_APPLIED: "resets_applied",
+    FaultKind.GIVES_PROOFS: "gives_proofs",
 }
 """The settings that only turn something on in the script."""
 
@@ -145,7 +153,7 @@ class Fault(Struct, frozen=True):
     """A fault of some nodes from ``span[0]`` to ``span[1]`` seconds. Without nodes, it is a setting.
 
     A firewall is on the first node, and filters ``ports`` for the connections from or to the other nodes.
-    With slow disks, a write takes ``seconds``.
+    With slow disks, a write takes ``seconds``. With an operator, each restart does.
     """
 
     kind: FaultKind
@@ -167,11 +175,13 @@ class Fault(Struct, frozen=True):
 
     def __str__(self) -> str:
         (start, end), what = self.span, str(self.kind)
+        if self.kind is FaultKind.ONE_WRITE:
+            return f"{start:5.2f} s  {what}"
         if self.kind in _ALWAYS or not self.nodes:
             return what
         if self.kind in {FaultKind.NON_VOTERS, FaultKind.PLAIN_SIDECAR, FaultKind.ONLY_SIDECAR}:
             return f"{' and '.join(self.nodes)}: {what}"
-        if self.seconds:
+        if self.kind is FaultKind.SLOW_DISKS:
             what += f", a write takes {self.seconds:g} s"
         if self.bursts:
             what += f", for {self.bursts.seconds:g} s of each {self.bursts.period:g} s"
@@ -302,8 +312,33 @@ def script_of(faults: Sequence[Fault], until: float, seed: int) -> Script:
             _add_setting(script, fault)
         else:
             _add_circumstance(script, fault)
+    script.single_writes = [fault.span[0] for fault in faults if fault.kind is FaultKind.ONE_WRITE]
+    for fault in faults:
+        _add_hidden_fault(script, fault)
     script.blockades = _blockades(faults, script.nodes)
     return script
+
+
+def _add_hidden_fault(script: Script, fault: Fault) -> None:
+    """Add a fault that takes effect only with an entry or a restart. The script must already have those."""
+    start, end = fault.span
+
+    def from_first(times: Iterable[float]) -> list[Span]:
+        return [(at, end) for at in sorted(times) if start <= at < end][:1]
+
+    for node in fault.nodes:
+        restarted = from_first(returns for _, returns in script.process_down[node])
+        match fault.kind:
+            case FaultKind.NOT_APPLYING:
+                script.not_applying[node].append(fault.span)
+            case FaultKind.DISK_HANGS:
+                script.disk_hung[node].append(fault.span)
+                script.main_loop_hung[node] += from_first([start] if script.writes else script.single_writes)
+            case FaultKind.NO_RETURN:
+                script.not_back[node] += restarted
+            case FaultKind.STUCK_START:
+                script.not_back[node] += restarted
+                script.disk_hung[node] += restarted
 
 
 def _blockades(faults: Sequence[Fault], voters: Sequence[str]) -> list[Blockade]:

@@ -21,6 +21,7 @@ from bench.simulation.random_faults import (
     failure_of,
     random_faults,
 )
+from bench.simulation.restart_scenarios import restart_scenario
 from bench.simulation.write_scenarios import write_scenario
 from lab.judges.history import RESTART_TIME
 
@@ -47,6 +48,7 @@ FAMILIES: Final = {
     "in-turn": in_turn_scenario,
     "worsening": worsening_scenario,
     "data": data_scenario,
+    "restarts": restart_scenario,
 }
 """The scenarios besides the usual ones. A seed stands for another scenario in each family."""
 

@@ -25,7 +25,7 @@ _API_HANGS_AFTER: Final = 55.0
 
 def write_through(world: World, raft: History, node: str, at: float) -> WriteResult | None:
     """Return whether a node gets a write committed, however slowly. None if the write hangs."""
-    if at in world.down[Service.RAFT][node]:
+    if at in world.down[Service.RAFT][node] or at in world.not_back[node]:
         return WriteResult.FAILED
     if at in world.paused[Service.RAFT][node]:
         return None

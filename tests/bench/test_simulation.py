@@ -100,7 +100,8 @@ def test_a_seed_determines_the_faults_and_all_reports():
 
 def test_all_faults_end_before_the_simulation_and_all_kinds_occur():
     kinds = set()
-    usual = product(range(200), ("", "write-faults", "firewalls", "bad-times", "worsening", "data"))
+    families = "", "write-faults", "firewalls", "bad-times", "worsening", "data", "restarts"
+    usual = product(range(200), families)
     for seed, family in (*usual, (1, "in-turn")):  # that family plays the cluster to find each leader
         faults = scenario(seed, family)
         kinds |= {each.kind for each in faults}

@@ -23,6 +23,7 @@ class Invariant(StrEnum):
     FLAPPING = "a state changes although nothing else does"
     REPEATED = "a sidecar reports a problem twice"
     UNSAFE_RESTART = "a restart that is called safe loses the quorum"
+    RELIES_ON_LOST = "a yes relies on a server that has failed to return"
     TWO_RESERVATIONS = "two maintenances may begin at the same time"
     FALSE_RECOVERY = "a recovery plan has a file while a leader commits"
     FALSE_QUORUM_LOST = "a sidecar reports a lost quorum while a leader commits"
@@ -65,7 +66,7 @@ class Violation(NamedTuple):
     def is_harmful(self) -> bool:
         """Whether it can cost writes or data."""
         advice = Invariant.UNSAFE_RESTART, Invariant.TWO_RESERVATIONS, Invariant.FALSE_RECOVERY
-        return self.invariant in {*advice, Invariant.FALSE_REPAIR} or self.seconds > 30
+        return self.invariant in {*advice, Invariant.RELIES_ON_LOST, Invariant.FALSE_REPAIR} or self.seconds > 30
 
 
 def false_offline(states: States, allowed: Spans, until: float) -> Spans:

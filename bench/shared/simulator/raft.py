@@ -53,10 +53,12 @@ class Unsettled(NamedTuple):
     """The nodes that no committing leader has reached since their restart, or since they lost their majority.
 
     The ``restarted`` ones have applied nothing yet. ``pending`` has the entries that a leader stored in vain.
+    ``stuck`` has the applied index of each node that applies nothing.
     """
 
     restarted: frozenset[str]
     pending: dict[str, int]
+    stuck: dict[str, int]
 
 
 @dataclass(slots=True)
@@ -86,10 +88,11 @@ class History:
     def indexes(self, node: str, at: float) -> Indexes:
         """Return what a node reports about its log at a time."""
         (last, committed), state = self.log(node, at), self.state(node, at)
-        restarted, pending = self.unsettled[min(int(at / STEP), len(self.unsettled) - 1)]
+        restarted, pending, stuck = self.unsettled[min(int(at / STEP), len(self.unsettled) - 1)]
         if state.role is Role.LEADER and not state.at < self.lost_at <= at:
             last = max(last, self._committed_before(state.at))
-        return Indexes(last + pending.get(node, 0), committed, 0 if node in restarted else committed)
+        applied = 0 if node in restarted else stuck.get(node, committed)
+        return Indexes(last + pending.get(node, 0), committed, applied)
 
     def _committed_before(self, at: float) -> int:
         """Return the highest index that was committed before a time, and is not lost."""
@@ -174,6 +177,7 @@ class Cluster:
         self._logs = dict.fromkeys(self._members, (1, 1))
         self._restarted: set[str] = set()
         self._pending: dict[str, int] = {}
+        self._stuck: dict[str, int] = {}
         self._rng = random.Random(f"raft {world.script.seed}")
         self._heap: list[tuple[float, int, Callable[..., None], tuple[object, ...]]] = []
         self._pushed = 0
@@ -248,7 +252,8 @@ class Cluster:
             self._push(self._now + self._election_timeout[node], self._check, node, epoch)
             return
         self._set(node, Role.CANDIDATE, self._state(node).term, "")
-        if sum(self._votes(voter, node) for voter in self._voters) >= self._majority:
+        votes = sum(self._votes(voter, node) for voter in self._voters)
+        if votes >= self._majority and self.world.stores(node, self._now):
             self._push(self._now + self._rng.uniform(0.01, 0.03), self._elect, node, epoch)
         else:
             self._push(self._now + self._election_timeout[node], self._check, node, epoch)
@@ -271,18 +276,24 @@ class Cluster:
         world = self.world
         if voter == candidate:
             return asked
-        reached = world.works(voter, self._now) and world.reaches(candidate, voter, self._now)
+        reached = world.stores(voter, self._now) and world.reaches(candidate, voter, self._now)
         return reached and (not asked or not self._state(voter).leader)
 
     def _replicate(self, step: int) -> None:
         """Let each leader append the writes of the client, copy its log, and commit it with a majority."""
         world, now, committing = self.world, self._now, ""
-        working = [node for node in self._members if world.works(node, now)]
+        working = [node for node in self._members if world.stores(node, now)]
+        self._stuck = {
+            node: 0 if node in self._restarted else self._stuck.get(node, self._logs[node][1])
+            for node in self._members
+            if now in world.not_applying[node]
+        }
         for leader in (node for node in working if self._state(node).role is Role.LEADER):
             following = (each for each in working if self._state(each)[2:] == self._state(leader)[2:])
             stored = [each for each in following if each == leader or world.reaches(leader, each, now)]
             last, committed = self._logs[leader]
             last += world.script.writes and step % 2
+            last += sum(now - STEP < at <= now for at in world.script.single_writes)
             if sum(each in self._voters for each in stored) >= self._majority:
                 last = committed = max(last, *(self._logs[each][0] for each in stored))
                 committing = leader
@@ -293,7 +304,7 @@ class Cluster:
             self._logs |= dict.fromkeys(stored, (last, committed))
         self.history.logs.append(dict(self._logs))
         self.history.committing.append(committing)
-        self.history.unsettled.append(Unsettled(frozenset(self._restarted), self._pending))
+        self.history.unsettled.append(Unsettled(frozenset(self._restarted), self._pending, self._stuck))
         self._push((step + 1) * STEP, self._replicate, step + 1)
 
     def _lead(self, node: str) -> None:

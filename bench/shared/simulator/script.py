@@ -79,6 +79,12 @@ class Script:
     """By node: when its main loop waits for the log store."""
     requests_fail: dict[str, list[Span]] = field(default_factory=_by_node)
     """By node: when it serves no client although its Raft works, as with a full audit log."""
+    disk_hung: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when it can't store an entry or a vote. Nothing shows that until an entry arrives."""
+    not_applying: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when it stores entries, but applies none. Only its applied index shows that."""
+    not_back: dict[str, list[Span]] = field(default_factory=_by_node)
+    """By node: when it runs again after a restart, but has not served any request since."""
     low_disk: dict[str, list[Span]] = field(default_factory=_by_node)
     slow_disks: list[tuple[Span, float]] = field(default_factory=list)
     """When all disks are slow, and the seconds that a write then takes. Heartbeats need no disk."""
@@ -115,6 +121,10 @@ class Script:
     """The nodes whose sidecars fetch no reports."""
     writes: bool = False
     """Whether a client writes twice per second."""
+    single_writes: list[float] = field(default_factory=list)
+    """When somebody writes one entry."""
+    gives_proofs: bool = False
+    """Whether the sidecars test requests, and demand a write of an idle cluster, as on Vault."""
     pending_writes: int = 0
     """How many further entries a leader stores when it loses its majority. Another leader drops them."""
     resets_applied: bool = False

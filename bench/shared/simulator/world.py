@@ -90,6 +90,8 @@ class World:
         self.script = script
         self.until = script.until
         self._slow_links = Spans(script.slow_links)
+        self.disk_hung, self.not_applying = _spans(script.disk_hung), _spans(script.not_applying)
+        self.not_back = _spans(script.not_back)
         self.host_down = _spans(script.host_down)
         self.host_paused = _spans(script.host_paused)
         self.down = {
@@ -189,8 +191,14 @@ class World:
         """Return whether the main loop of a node runs."""
         return at not in self.down[Service.RAFT][node] and at not in self.paused[Service.MAIN_LOOP][node]
 
+    def stores(self, node: str, at: float) -> bool:
+        """Return whether a node can store an entry or a vote."""
+        return self.works(node, at) and at not in self.disk_hung[node]
+
     def serves(self, node: str, at: float) -> bool:
         """Return whether a node would serve its own clients as the leader."""
+        if at in self.not_back[node] or at in self.not_applying[node]:
+            return False
         return not any(start <= at < end for start, end in self.script.requests_fail[node])
 
     def write_seconds(self, at: float) -> float:
