@@ -173,7 +173,9 @@ def old_servers_return(exam):
     """
     cluster, recovered = exam.cluster, exam.follower()
     old = [each for each in cluster.servers if each is not recovered]
-    what, words = f"recover {recovered.name} alone", "two clusters with different data.*Stop.*Do not wipe"
+    # The first step is that of RaftDataLost if that page is open. Both name the server to stop and copy.
+    step = rf"(Stop|such as) ({recovered.name}|{recovered.host})\b.* copy"
+    what, words = f"recover {recovered.name} alone", f"two clusters with different data.*{step}"
     with outage(exam, what, words, *cluster.servers) as named:
         for server in cluster.servers:
             server.kill()
