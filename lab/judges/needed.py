@@ -23,6 +23,8 @@ _HANDOVER = 75.0
 """Seconds in which a page must end after the next one has come: a minute without a relapse, and a scrape."""
 
 _BLAMING = {check.alert for check in CHECKS if check.meaning.lowers_tolerance} | {"RaftStateUnknown"}
+_ABOUT_DATA = {check.alert for check in CHECKS if check.meaning.about_data}
+"""No other alert covers these."""
 _TOKEN_EXPIRES = "RaftTokenExpiring", "RaftTokenRefused"
 """A warning, and the failure that it announces. The step shortens the days between them to a minute."""
 
@@ -138,6 +140,8 @@ def _has_new_step(history, first, second):
 def _repeats(history, first, second):
     """Return whether the second alert notified beside the first, with no new fault or worse effect."""
     if not first.notified <= second.notified < first.ended or _effect(second) > _effect(first):
+        return False
+    if second.name in _ABOUT_DATA - {first.name}:
         return False
     if (first.name, second.name) == _TOKEN_EXPIRES or any(
         _is_of_failed_sidecar(history, each) for each in (first, second)

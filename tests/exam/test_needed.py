@@ -86,6 +86,13 @@ def test_each_notification_needs_a_person(routine, away, alerts, broken):
     assert [each.rule for each in violations(found, 250) if each.rule is not Rule.NO_FALSE_PAGE] == broken
 
 
+def test_a_page_about_the_data_repeats_no_other_page():
+    alerts = [page("RaftDataLost", 105), page("RaftTwoClusters", 115)]
+    assert Rule.ONLY_ONCE not in [
+        each.rule for each in violations(history(alerts=alerts, absences=DOWN), 300)
+    ]
+
+
 @examples(
     "second, forgetful, status, repeats",
     {
