@@ -351,7 +351,9 @@ class _Sidecar(Sidecar):
         world, leader = self.world, status.leader_id
         if leader and leader != self.node and now not in world.not_back[self.node]:
             works = world.works(leader, now) and world.serves(leader, now)
-            self._forwarded_at = now if works and world.reaches(self.node, leader, now) else self._forwarded_at
+            self._forwarded_at = (
+                now if works and world.reaches(self.node, leader, now) else self._forwarded_at
+            )
         age = None if self._forwarded_at is None else now - self._forwarded_at
         return replace(status, tests_requests=True, forwarded_age=age, fsm_pending=None)
 

@@ -48,7 +48,12 @@ def test_the_operator_restarts_an_idle_cluster_with_one_write_for_each_yes():
 
 CASES = {
     "applies nothing": (Invariant.UNSAFE_RESTART, Fault(FaultKind.NOT_APPLYING, ("n2",), SPAN), WRITES),
-    "idle hang": (Invariant.UNSAFE_RESTART, Fault(FaultKind.DISK_HANGS, ("n2",), SPAN), write(3.0), write(25.0)),
+    "idle hang": (
+        Invariant.UNSAFE_RESTART,
+        Fault(FaultKind.DISK_HANGS, ("n2",), SPAN),
+        write(3.0),
+        write(25.0),
+    ),
     "no return": (
         Invariant.RELIES_ON_LOST,
         Fault(FaultKind.NO_RETURN, ("n2",), SPAN),

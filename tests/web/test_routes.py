@@ -56,8 +56,6 @@ ROUTES = {
     ("POST", "/api/v1/accept-loss"): Route(415, changes=True),
     ("POST", "/api/v1/test-alert"): Route(200, changes=True),
     ("DELETE", "/api/v1/test-alert"): Route(200, changes=True),
-    ("GET", "/api/v1/accept-loss"): READ,
-    ("POST", "/api/v1/accept-loss"): Route(415, changes=True),
     ("PUT", "/api/v1/overrides/{peer}"): Route(415, changes=True),
     ("DELETE", "/api/v1/overrides/{peer}"): Route(400, changes=True),
 }

@@ -66,7 +66,9 @@ class Violation(NamedTuple):
     def is_harmful(self) -> bool:
         """Whether it can cost writes or data."""
         advice = Invariant.UNSAFE_RESTART, Invariant.TWO_RESERVATIONS, Invariant.FALSE_RECOVERY
-        return self.invariant in {*advice, Invariant.RELIES_ON_LOST, Invariant.FALSE_REPAIR} or self.seconds > 30
+        return (
+            self.invariant in {*advice, Invariant.RELIES_ON_LOST, Invariant.FALSE_REPAIR} or self.seconds > 30
+        )
 
 
 def false_offline(states: States, allowed: Spans, until: float) -> Spans:
