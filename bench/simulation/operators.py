@@ -166,7 +166,7 @@ def ask(world: World, until: float, *, raft: History | None = None, only: Spans 
 def wait_for(
     world: World, node: str, span: Span, is_enough: Callable[[RestartAdvice, float], bool]
 ) -> tuple[RestartAdvice, float] | None:
-    """Ask a host about its own restart during a ``span``. Return the first answer that is enough, and when."""
+    """Ask a host about its own restart during a ``span``. Return the first sufficient answer, and when."""
     simulation = _Simulation(world, None)
     found: list[tuple[RestartAdvice, float]] = []
 
