@@ -195,10 +195,10 @@ class _Vault(ServerSystem):
         status = api.call("GET", "/v1/sys/seal-status")
         if _object(status).get("initialized") is False:
             raise SetupError(
-                f"{self.title} at {api.url} has no data, and has not joined a cluster: run {self.program} "
-                "operator raft join with the leader's URL, and then run setup again. If joining "
-                "fails, read the server log. Do not initialize it if the cluster exists: that starts a "
-                "second one"
+                f"{self.title} at {api.url} has no data: if it had data before, check that its data volume "
+                f"is mounted. If it is new, or its data is gone, run {self.program} operator raft join with "
+                "the leader's URL. If joining fails, read the server log. Then run setup again. Do not "
+                "initialize it if the cluster exists: that starts a second one"
             )
         if field(status, "sealed"):
             raise SetupError(f"{self.title} at {api.url} is sealed: unseal it, and run setup again")

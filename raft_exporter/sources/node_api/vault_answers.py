@@ -57,8 +57,8 @@ still answers heartbeats, but sends no reports.
 _NO_UPGRADE: Final = {"", "idle", "disabled"}
 
 NOT_JOINED: Final = (
-    "the node is not initialized, and has not joined its cluster: join it with 'operator raft join', and do "
-    "not initialize it if the cluster exists"
+    "the node is not initialized: if it had data before, check that its data volume is mounted; only a new "
+    "node needs 'operator raft join'; do not initialize it if the cluster exists"
 )
 HA_CONNECTION_VALID: Final = 10.0
 """Seconds for which a standby reports ``ha_connection_healthy`` after the active node's last answer."""

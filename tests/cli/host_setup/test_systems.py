@@ -10,8 +10,8 @@ from raft_exporter.runtime.errors import SetupError
 @pytest.mark.parametrize(
     ("system", "initialized", "words"),
     [
-        ("vault", False, "has not joined a cluster: run vault operator raft join .* Do not initialize it"),
-        ("openbao", False, "has not joined a cluster: run bao operator raft join .* Do not initialize it"),
+        ("vault", False, "data volume is mounted.* run vault operator raft join .* Do not initialize it"),
+        ("openbao", False, "data volume is mounted.* run bao operator raft join .* Do not initialize it"),
         ("vault", True, "is sealed: unseal it"),
     ],
 )

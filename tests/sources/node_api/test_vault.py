@@ -224,7 +224,7 @@ async def test_a_restarting_leader_has_no_role_no_term_and_no_leader():
     [
         (health(503, sealed=True), "sealed", "sealed"),
         (health(200, sealed=True), "sealed", "sealed"),  # a proxy can change the status
-        (health(501, initialized=False, sealed=True), "not_initialized", "not initialized"),
+        (health(501, initialized=False, sealed=True), "not_initialized", "data volume is mounted"),
         (health(530, sealed=True, removed_from_cluster=True), "removed", "removed from the cluster"),
         (returns(b"<html>503 Service Unavailable</html>", 503, "text/html"), "status", ""),
         (returns(b"<html>", 200, "text/html"), "content_type", ""),
