@@ -31,6 +31,8 @@ class Stranger(NamedTuple):
     """The node belongs to another cluster. It can still have the same id as the member."""
     by_recovery: bool = False
     """The two clusters were one, until a recovery with ``peers.json`` left out some of the servers."""
+    cluster_id: str = ""
+    """The id of the cluster that the node reports as its own. Empty if its system has none."""
 
 
 class Identities:
@@ -102,7 +104,9 @@ class Identities:
         is_there = report.address == address and peer not in self.at_loopback
         if is_there and is_comparable and (is_other or has_other_id):
             since = before.since if before else now
-            self._suspected[peer] = Stranger(report.reporter, since, now, is_other, by_recovery)
+            self._suspected[peer] = Stranger(
+                report.reporter, since, now, is_other, by_recovery, report.cluster_id
+            )
         else:
             self.strangers.pop(peer, None)
 

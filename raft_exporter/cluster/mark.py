@@ -48,9 +48,16 @@ class AppliedMark:
         self._led_since = NEVER
 
     def add_applied(self, index: int, peer: str, now: float) -> None:
-        """Raise the mark to an index that the member ``peer`` has applied."""
+        """Raise the mark to an index that the member ``peer`` has applied.
+
+        A member that applies a lower index than before has lost those entries too, so it is no holder.
+        """
         if self.index is None or index > self.index:
             self.index, self._applied_by, self.agreed_at = index, peer, now
+        if peer == self._applied_by and index < self.index:
+            self._applied_by = ""
+        if peer == self.holder and index < self._owed:
+            self.holder = ""
 
     def missing_entries(self, log: LeaderLog | None, now: float) -> int:
         """Add a reading, or None if there is no only leader. Return how many entries are surely lost."""

@@ -35,8 +35,11 @@ vault: &vault
       directory to a safe place. A stop loses nothing, but a leader can overwrite a running server. A snapshot through the API
       does not save the old data.
     - >-
-      If the servers have formed a new cluster, check that each data volume is mounted. If one is not, stop all servers, mount
-      the volumes or move the old directories back, and start the servers. They need the old unseal keys or the old seal.
+      Check that each data volume is mounted, and was not rolled back to an older state. Otherwise, stop all servers, mount
+      the right volumes or move the right directories back, and start the servers. They need the old unseal keys or the old seal.
+    - >-
+      If the snapshot of another cluster was restored, it has replaced the data on all servers. Restore your latest snapshot
+      over it, with -force and a token of that other cluster. The servers then need your own unseal keys or seal again.
     - >-
       If only one directory has your data, stop all other servers, and move their data to a safe place. Start that one server
       with a raft/peers.json that lists only itself, and let the others join with empty directories. You lose the writes that
@@ -100,8 +103,11 @@ consul:
       present leader's data, and can report success.
     - Copy each server's data directory to a safe place. Its folder raft/snapshots may still have an old snapshot.
     - >-
-      Stop each server that does not belong to this cluster. If the servers have started without their data volumes, stop them,
-      mount the volumes, and start them. Then check whether your data is back.
+      Stop each server that does not belong to this cluster. If the servers have started without their data volumes, or with an
+      older state of them, stop them, mount the right volumes, and start them. Then check whether your data is back.
+    - >-
+      If the snapshot of another cluster was restored, it has replaced the data on all servers, and step 1 fails. Restore your
+      latest snapshot over it, with a management token of that other cluster.
     - "Otherwise, stop all servers, and keep their data. {restore} Prefer a snapshot from step 1. The old tokens then work again."
   non_voter_setting: read_replica from its configuration
   save_data: run consul snapshot save -stale with an old management token

@@ -105,6 +105,35 @@ def test_each_sidecar_names_the_recovered_server_that_the_old_ones_overwrite():
     assert all("such as n1 (10.0.0.1), copy" in cluster.page(node).problem.step for node in NODES)
 
 
+@pytest.mark.parametrize("holder", NODES)
+def test_a_server_whose_volume_was_rolled_back_is_not_named_for_the_rescue(holder):
+    cluster = Cluster()
+    cluster.writes = False
+    cluster.logs[holder] += 10
+    cluster.run(2).lose_leader().elect("n2", 900).writes = True
+    assert cluster.run(6).paging() == {*NODES}
+    assert not any("such as" in cluster.page(node).problem.step for node in NODES)
+
+
+def test_the_end_of_an_outage_is_no_all_clear_while_writes_are_missing():
+    cluster = Cluster()
+    cluster.dead, cluster.leader = {"n2", "n3"}, ""
+    cluster.run(20).dead = set()
+    ended = cluster.elect("n1", 900).run(30)["n1"].health.exported.series["quorum_lost", ""]
+    assert ended.resolution.endswith("Committed writes are still missing.")
+
+
+@pytest.mark.parametrize(("known", "sends_to_volume"), [("old", True), ("new", False), ("", False)])
+def test_a_server_that_was_initialized_without_its_volume_is_sent_to_it(known, sends_to_volume):
+    cluster = Cluster(known).serve("")
+    for node, cluster_id in zip(NODES, ("old", "old", "new"), strict=True):
+        cluster.evidence[node] = [ServerOpinion(cluster_id=cluster_id)]
+    cluster.run(40)
+    for node in NODES:
+        step = cluster[node].health.exported.series["two_clusters", "n3"].problem.step
+        assert ("volume is mounted on n3" in step) is sends_to_volume
+
+
 def test_the_page_keeps_the_name_of_a_foreign_leader_that_has_stopped():
     assert taken_over().lose_leader().page().problem.title.startswith("n3 leads with")
 

@@ -39,6 +39,7 @@ _DATA_IS_BACK: Final = (
     "The leader has this cluster's data again. Any writes after a restored snapshot are still lost."
 )
 _STILL_LOST: Final = "The missing writes are still lost, unless you have restored them."
+_LOSS_IS_OPEN: Final = "Committed writes are still missing."
 _UNSURE: Final = {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED, WriteEffect.FORWARDED_MAY_FAIL}
 """The effects with which a page states no outage."""
 _UNNOTICED: Final = 5.0
@@ -126,7 +127,7 @@ def _is_solved(problem: Problem, verdict: Verdict) -> bool:
 
 
 def _voters(inputs: CheckInput, verdict: Verdict) -> Iterator[str]:
-    """Yield a sentence about each voter that is still missing, or ``ALL_WELL`` if the cluster is complete."""
+    """Yield a sentence about each voter that is still missing, or ``ALL_WELL`` if nothing is missing."""
     missing = {peer for peer in verdict.missing if verdict.voters[peer].standing is not Standing.UNKNOWN}
     cause_of = {
         peer: cause
@@ -143,4 +144,4 @@ def _voters(inputs: CheckInput, verdict: Verdict) -> Iterator[str]:
     if len(verdict.voters) < inputs.state.roster.size:
         yield f"The cluster has {len(verdict.voters)} of {inputs.state.roster.size} voters."
     elif not verdict.missing:
-        yield ALL_WELL
+        yield _LOSS_IS_OPEN if inputs.state.history.loss else ALL_WELL

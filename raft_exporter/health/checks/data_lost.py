@@ -30,7 +30,8 @@ _SAVE_ON_MEMBER: Final = _STEP.format(
     "On each server with the missing writes, such as {member}, {save_data}."
 )
 _CHECK_VOLUME: Final = _STEP.format(
-    "{member} had other data before, so check that each server's volume is mounted."
+    "{member} had other data before, so check that each server's volume is mounted, and whether a snapshot "
+    "was restored."
 )
 
 FOREIGN_LEADER: Final = Cause("foreign_leader", _SAVE_ON_ANY, "The leader has the data of another cluster.")

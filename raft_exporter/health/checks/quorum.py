@@ -14,7 +14,9 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Seat
+from raft_exporter.cluster.identity import Stranger
 from raft_exporter.cluster.roster import FAULT_TOLERANT
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import causes, connections
 from raft_exporter.health.checks.check import (
@@ -33,7 +35,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import Failure
+from raft_exporter.health.inputs.signs import CHECK_VOLUME, Failure
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 from raft_exporter.health.write_sentences import WriteEffect
@@ -269,12 +271,28 @@ _RECOVERED: Final = Cause(
     "one side.",
     "There are two clusters with different data: {member} was recovered, and the old servers have returned.",
 )
+_OTHER_DATA: Final = Cause(
+    "other_data",
+    "Take {member} out of the load balancer: {it} had this cluster's data, and has other data now. "
+    f"{CHECK_VOLUME} Keep all data directories.",
+)
+
+
+def _why_separate(state: ClusterState, stranger: Stranger) -> Cause | None:
+    """Return the cause of two clusters, if the sidecar can tell which side has the data."""
+    if stranger.by_recovery:
+        return _RECOVERED
+    named, other = stranger.cluster_id, state.node.opinion.cluster_id
+    if state.identities.is_outsider:
+        named, other = other, named
+    known = state.history.identity.ids
+    return _OTHER_DATA if named and named not in known and other in known else None
 
 
 def _two_clusters(inputs: CheckInput) -> Iterator[Finding]:
     state, own = inputs.state, inputs.state.node.id or ""
     others = {
-        own if state.identities.is_outsider else peer: _RECOVERED if stranger.by_recovery else None
+        own if state.identities.is_outsider else peer: _why_separate(state, stranger)
         for peer, stranger in state.identities.strangers.items()
         if stranger.in_other_cluster and peer in state.members
     }
@@ -295,7 +313,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     step=causes.OTHER_CLUSTER.step,
     condition=_two_clusters,
     subject=Subject.MEMBER,
-    causes=(_BOOTSTRAPPED, _RECOVERED),
+    causes=(_BOOTSTRAPPED, _RECOVERED, _OTHER_DATA),
     detection=CheckDetection(one_sidecar=True, warm_up=20.0),
     meaning=CheckMeaning(about_data=True),
     delivery=CheckDelivery(omits_writes_sentence=True, is_shared=True),
