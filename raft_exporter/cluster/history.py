@@ -111,6 +111,7 @@ class History:
         is_empty = not self.identity.ids if theirs.identity else not self.had_data
         if is_empty and theirs.is_current:
             self.identity.ids, self.mark.index, self._copied_at = theirs.identity, theirs.mark, now
+        self.identity.take_rotation(theirs.identity)
         if theirs.applied and self._is_ours(theirs.identity) and not self.identity.may_differ:
             self.mark.add_applied(theirs.applied, peer, now)
         if acceptance := theirs.acceptance:

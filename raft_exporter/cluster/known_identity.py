@@ -45,8 +45,19 @@ class KnownIdentity:
             return
         self.served = reading.ids
         if not self.ids or is_same(self.ids, reading.ids):
-            self.ids = tuple(dict.fromkeys((*reading.ids, *self.ids)))[:MAX_IDENTITY_IDS]
+            self._add(reading.ids)
             self.agreed_at = now - reading.age
+
+    def take_rotation(self, theirs: Sequence[str]) -> None:
+        """Learn new ids from another sidecar, if its identity has both a known id and a served one.
+
+        That sidecar has seen the same cluster replace its keys, while this one was down or did not look.
+        """
+        if is_same(theirs, self.ids) and is_same(theirs, self.served):
+            self._add(self.served)
+
+    def _add(self, ids: Sequence[str]) -> None:
+        self.ids = tuple(dict.fromkeys((*ids, *self.ids)))[:MAX_IDENTITY_IDS]
 
     def accept(self, now: float) -> None:
         """Replace the known identity with the one that the leader serves, or will serve next."""

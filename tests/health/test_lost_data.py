@@ -305,6 +305,13 @@ def test_a_database_of_another_cluster_or_from_before_a_rotation_is_outvoted(ide
     assert cluster["n3"].table.history.report(cluster.now).agrees
 
 
+def test_a_sidecar_that_has_missed_the_replacement_of_all_keys_does_not_page_in_the_next_outage():
+    cluster = Cluster("first").serve("second first")
+    cluster.served["n2"] = "second"
+    cluster.run(3).serve("second").run(3)
+    assert not cluster.lose_leader().run(6).losses_found()
+
+
 def test_a_sidecar_does_not_give_up_its_record_while_the_one_that_may_confirm_it_is_down():
     cluster = Cluster().lose_leader()
     cluster.stopped = {"n2"}

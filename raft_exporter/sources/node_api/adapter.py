@@ -338,7 +338,7 @@ class Adapter(ABC):
             self.hints["id"] = f"can't tell which member this server is: set node.id to one of {ids}"
         return None
 
-    async def _refusal_of_token(self, api: Api) -> str | None:
+    async def refusal_of_token(self, api: Api) -> str | None:
         """Request ``whoami_path`` to find out whether the token is valid.
 
         Call this after the server has refused another request. That refusal can mean an invalid token or a

@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterable
 from typing import Final
 
 from raft_exporter.cluster.evidence import MAX_ID, MAX_IDENTITY_IDS, ClusterIdentity
+from raft_exporter.cluster.known_identity import is_same
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once
@@ -51,8 +52,8 @@ class IdentityReader:
             self._follow(adapter.leadership)
         is_free = (self._open is None or self._open.done()) and now - self._sent_at >= SHORT_PAUSE
         if is_free and (not is_known or self._is_due(now)):
-            api = api.without(adapter.auth_header).apart(PATIENCE)
-            self._open = start_once(PATIENT, self._read(adapter, api, now, asks_leader=not is_known))
+            read = self._read(adapter, api.apart(PATIENCE), now, asks_leader=not is_known)
+            self._open = start_once(PATIENT, read)
             self._sent_at = now
 
     def close(self) -> None:
@@ -67,7 +68,8 @@ class IdentityReader:
     def _is_due(self, now: float) -> bool:
         return bool(self._leadership) and now >= self._pace.due
 
-    async def _read(self, adapter: Adapter, api: Api, sent_at: float, *, asks_leader: bool) -> None:
+    async def _read(self, adapter: Adapter, with_token: Api, sent_at: float, *, asks_leader: bool) -> None:
+        api = with_token.without(adapter.auth_header)
         if asks_leader:
             try:
                 self._follow(await adapter.ask_leadership(api))
@@ -84,13 +86,17 @@ class IdentityReader:
             pace.due = sent_at + _LONGEST_PAUSE
             return
         ids = _bounded(found)
+        replaced: tuple[str, ...] = ()
+        if adapter.rotates_identity and ids and pace.last and not is_same(ids, pace.last):
+            # All keys can be replaced between two readings. If the same leader still knows the token, which
+            # is part of the data, it is the same cluster. The polls can notice a rejected token late.
+            refusal = await adapter.refusal_of_token(with_token)
+            ids = () if refusal is None else ids
+            replaced = pace.last if refusal == "" else ()
         pace.add(ids, sent_at)
-        if ids and adapter.rotates_identity and not adapter.refused_token:
-            # All keys can be replaced between two readings. The same leader still knows the token, which
-            # is part of the data, so it is the same cluster.
-            ids = (*ids, *(each for each in pace.first if each not in ids))[:MAX_IDENTITY_IDS]
         if ids:
-            self._take(ClusterIdentity(ids, asyncio.get_running_loop().time() - sent_at))
+            age = asyncio.get_running_loop().time() - sent_at
+            self._take(ClusterIdentity((*ids, *replaced)[:MAX_IDENTITY_IDS], age))
 
 
 class IdentityPace:
@@ -98,8 +104,8 @@ class IdentityPace:
 
     def __init__(self) -> None:
         self.due = NEVER
-        self.first: tuple[str, ...] = ()
-        """The first reading that has succeeded."""
+        self.last: tuple[str, ...] = ()
+        """The last reading that has succeeded."""
         self._ids: tuple[str, ...] | None = None
         self._count, self._since = 0, NEVER
         """How many readings in a row had ``_ids``, and when the first of them was requested."""
@@ -108,7 +114,7 @@ class IdentityPace:
         """Add a reading. ``ids`` is empty if it has failed."""
         if ids != self._ids:
             self._ids, self._count, self._since = ids, 0, at
-        self._count, self.first = self._count + 1, self.first or ids
+        self._count, self.last = self._count + 1, ids or self.last
         if not ids:
             self.due = at + min(_BACK_OFF * (at - self._since), _LONGEST_PAUSE)
         elif self._count >= _AGREEING:

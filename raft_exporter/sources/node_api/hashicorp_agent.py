@@ -348,7 +348,7 @@ class Agent(Adapter):
         if api.sends(self.auth_header) and not await self._leader_address(api):
             return _NEEDS_LEADER
         # Nomad answers 500 to an expired token, so check the token after an unexpected status too.
-        refusal = await self._refusal_of_token(api) if is_settled or error.reason == "status" else None
+        refusal = await self.refusal_of_token(api) if is_settled or error.reason == "status" else None
         if error.reason == "status" and not refusal:
             return None
         if refusal is not None and is_settled:

@@ -780,7 +780,7 @@ class VaultAdapter(Adapter):
             if error.reason == "permission" and self._pace.is_due(
                 self.whoami_path, FULL_POLL_EVERY, hurries=False
             ):
-                refusal = await self._refusal_of_token(forwarding)
+                refusal = await self.refusal_of_token(forwarding)
                 self.refused_token = self.refused_token if refusal is None else refusal
             raise
         self.refused_token = ""

@@ -6,7 +6,6 @@ from itertools import pairwise
 import pytest
 
 from raft_exporter.cluster.evidence import ClusterIdentity, NodeStatus
-from raft_exporter.sources.node_api.adapter import Adapter
 from raft_exporter.sources.node_api.consul import CA_ROOTS
 from raft_exporter.sources.node_api.nomad import PUBLIC_KEYS
 from raft_exporter.sources.node_api.source import SOURCE
@@ -92,21 +91,21 @@ async def test_a_foreign_leader_is_read_although_the_token_gets_no_answers(syste
 
 
 @pytest.mark.parametrize(
-    ("system", "refusal", "expected"),
-    [(NOMAD, "", ("new", "old")), (NOMAD, "The token is rejected.", ("new",)), (CONSUL, "", ("new",))],
-    ids=["rotated keys", "another cluster's snapshot", "no rotation"],
+    ("system", "token_answer", "expected"),
+    [
+        (NOMAD, returns({}), {("new", "old"), ("new",)}),
+        (NOMAD, denied(), {("new",)}),
+        (NOMAD, FAILS, set()),
+        (CONSUL, returns({}), {("new",)}),
+    ],
+    ids=["rotated keys", "a foreign snapshot that no poll has noticed yet", "can't tell", "no rotation"],
 )
-async def test_keys_that_one_leader_replaces_at_once_stay_one_identity(
-    system, refusal, expected, token, monkeypatch
-):
+async def test_keys_that_one_leader_replaces_at_once_stay_one_identity(system, token_answer, expected, token):
     node = system.node(identity(system, "old"))
     async with polled(node, kind=system.product, token_file=token) as (_, polls):
         await polls(10)
-        monkeypatch.setattr(
-            Adapter, "refused_token", property(lambda _: refusal, lambda *_: None), raising=False
-        )
-        node.answers |= identity(system, "new")
-        assert set(ids(await polls(70))) == {expected}
+        node.answers |= identity(system, "new") | {"/v1/acl/token/self": token_answer}
+        assert set(ids(await polls(70))) == expected
 
 
 @agents
