@@ -140,9 +140,8 @@ class History:
             self._end_foreign_loss()
         log = None if self.identity.may_differ else self._leader_log(status, voters, now)
         if (entries := self.mark.missing_entries(log, now)) and log:
-            holder = "" if self.mark.holder == log.leader else self.mark.holder
             is_witnessed = now - self.mark.agreed_at < _CURRENT
-            self._find_short_log(Loss(now, log.leader, entries, holder, is_witnessed))
+            self._find_short_log(Loss(now, log.leader, entries, self.mark.holder(log), is_witnessed))
         if self.loss and self.loss.entries and now - self.loss.at >= SHORT_LOG_PAGE:
             self.loss = None
         if self.loss and not self.loss.is_witnessed and self._is_outvoted(voters):

@@ -40,30 +40,33 @@ class AppliedMark:
         """When the mark last rose, or a leader's log last reached it."""
         self.short_since: float | None = None
         """Since when the present leader's log is known to end below the mark. None if it does not."""
-        self.holder = ""
-        """The member that had applied the mark when the present leader appeared. Empty if that is unknown."""
-        self._applied_by = self._leader = ""
+        self._applied: dict[str, int] = {}
+        """The last applied index of each member."""
+        self._held: dict[str, int] = {}
+        """The same when the present leader appeared, without the members that have lost entries since."""
+        self._leader = ""
         self._owed = 0
         """The mark at the time ``_led_since``."""
         self._led_since = NEVER
 
     def add_applied(self, index: int, peer: str, now: float) -> None:
-        """Raise the mark to an index that the member ``peer`` has applied.
-
-        A member that applies a lower index than before has lost those entries too, so it is no holder.
-        """
+        """Raise the mark to an index that the member ``peer`` has applied."""
         if self.index is None or index > self.index:
-            self.index, self._applied_by, self.agreed_at = index, peer, now
-        if peer == self._applied_by and index < self.index:
-            self._applied_by = ""
-        if peer == self.holder and index < self._owed:
-            self.holder = ""
+            self.index, self.agreed_at = index, now
+        self._applied[peer] = index
+        if index < self._held.get(peer, 0):
+            del self._held[peer]
+
+    def holder(self, log: LeaderLog) -> str:
+        """Return the member that may have most of the entries that a log lacks. Empty if none is known."""
+        ahead = [(last, peer) for peer, last in self._held.items() if last > log.end and peer != log.leader]
+        return max(ahead)[1] if ahead else ""
 
     def missing_entries(self, log: LeaderLog | None, now: float) -> int:
         """Add a reading, or None if there is no only leader. Return how many entries are surely lost."""
         if log is None or log.leader != self._leader:
             self._leader, self._owed = log.leader if log else "", self.index or 0
-            self.holder, self._led_since, self.short_since = self._applied_by, now, None
+            self._held, self._led_since, self.short_since = dict(self._applied), now, None
             return 0
         if log.at < self._led_since:
             return 0
@@ -77,3 +80,4 @@ class AppliedMark:
     def start_again(self) -> None:
         """Forget the mark, because the log that it belonged to is gone."""
         self.index, self._owed, self.short_since = 0, 0, None
+        self._applied = {}

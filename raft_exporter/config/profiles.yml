@@ -32,8 +32,8 @@ vault: &vault
   rescue:
     - >-
       Wipe nothing. Stop the server that has the newest of your data, such as a recovered one, and copy its whole data
-      directory to a safe place. A stop loses nothing, but a leader can overwrite a running server. A snapshot through the API
-      does not save the old data.
+      directory to a safe place. A stop loses nothing, but a leader can overwrite a running server, so start none that is down.
+      A snapshot through the API does not save the old data.
     - >-
       Check that each data volume is mounted, and was not rolled back to an older state. Otherwise, stop all servers, mount
       the right volumes or move the right directories back, and start the servers. They need the old unseal keys or the old seal.
@@ -101,13 +101,19 @@ consul:
       Restart no server: the old data may exist only in their memory. On each old server, run {stale_snapshot} with a
       management token from before the loss. The sidecar's token does not work. Never omit -stale: the command then saves the
       present leader's data, and can report success.
-    - Copy each server's data directory to a safe place. Its folder raft/snapshots may still have an old snapshot.
+    - >-
+      Copy each server's data directory to a safe place. Its folder raft/snapshots may still have an old snapshot. Do not start a
+      server that is down: the leader would overwrite its data.
     - >-
       Stop each server that does not belong to this cluster. If the servers have started without their data volumes, or with an
       older state of them, stop them, mount the right volumes, and start them. Then check whether your data is back.
     - >-
       If the snapshot of another cluster was restored, it has replaced the data on all servers, and step 1 fails. Restore your
       latest snapshot over it, with a management token of that other cluster.
+    - >-
+      If only a stopped server has your data, stop all other servers, and move their data to a safe place. Start that one server
+      with a peers.json that lists only itself, and let the others join with empty directories. You lose the writes that went to
+      the other leader.
     - "Otherwise, stop all servers, and keep their data. {restore} Prefer a snapshot from step 1. The old tokens then work again."
   non_voter_setting: read_replica from its configuration
   save_data: run consul snapshot save -stale with an old management token

@@ -115,6 +115,14 @@ def test_a_server_whose_volume_was_rolled_back_is_not_named_for_the_rescue(holde
     assert not any("such as" in cluster.page(node).problem.step for node in NODES)
 
 
+def test_a_dead_leader_that_alone_has_the_missing_writes_must_stay_stopped():
+    cluster = Cluster()
+    cluster.dead = {"n1"}
+    assert cluster.lose_leader().elect("n2", 900).run(8).paging() == {*NODES}
+    for node in NODES:
+        assert "n1 (10.0.0.1) is down, and may have the missing writes" in cluster.page(node).problem.step
+
+
 def test_the_end_of_an_outage_is_no_all_clear_while_writes_are_missing():
     cluster = Cluster()
     cluster.dead, cluster.leader = {"n2", "n3"}, ""

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cluster.history import Loss
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import (
     Cause,
     CheckDelivery,
@@ -29,6 +30,10 @@ _SAVE_ON_ANY: Final = _STEP.format("On each server with the missing writes, {sav
 _SAVE_ON_MEMBER: Final = _STEP.format(
     "On each server with the missing writes, such as {member}, {save_data}."
 )
+_KEEP_STOPPED: Final = _STEP.format(
+    "{member} is down, and may have the missing writes. Do not start it, because the leader would overwrite "
+    "them. Copy its data directory."
+)
 _CHECK_VOLUME: Final = _STEP.format(
     "{member} had other data before, so check that each server's volume is mounted, and whether a snapshot "
     "was restored."
@@ -51,10 +56,12 @@ def _data_lost(inputs: CheckInput) -> Iterator[Finding]:
 
 def _short_log(inputs: CheckInput, loss: Loss) -> Finding:
     is_known = loss.holder in inputs.state.expected
+    holder = inputs.state.members.get(loss.holder)
+    step = _KEEP_STOPPED if holder is None or holder.detected.state is State.OFFLINE else _SAVE_ON_MEMBER
     return Finding(
         cause=SHORT_LOG,
         detail=f"The leader's log lacked at least {loss.entries} of the committed entries.",
-        specific_step=inputs.about(loss.holder).step(_SAVE_ON_MEMBER) if is_known else "",
+        specific_step=inputs.about(loss.holder).step(step) if is_known else "",
     )
 
 
