@@ -194,8 +194,9 @@ archive: ## Make a download that needs no Python (micromamba; two minutes)
 	scripts/archive
 
 .PHONY: packages
-packages: archive build/nfpm ## Make the archive, and a .deb and an .rpm from it (micromamba, Go)
+packages: archive build/nfpm ## Make the archive, a .deb and an .rpm, with checksums and an SBOM (micromamba, Go)
 	scripts/packages
+	scripts/inventory
 
 .PHONY: generate
 generate: rules dashboards docs ## Write the generated rules, dashboards and pages of the docs

@@ -88,9 +88,8 @@ jobs:
           mv dist/images "$RUNNER_TEMP"
           .venv/bin/python -m hatchling build
           helm package --destination dist deploy/helm/raft-exporter
-          .venv/bin/pip-audit --strict --require-hashes --disable-pip --requirement requirements.lock \
-            --format cyclonedx-json --output "dist/raft-exporter-$VERSION.cdx.json"
-          cd dist && sha256sum -- * >SHA256SUMS
+          make audit
+          scripts/inventory
       - name: Log in to the registry
         run: |
           echo "REGISTRY=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}" >>"$GITHUB_ENV" # an image name has no capital letters

@@ -1,11 +1,14 @@
 """deploy/packages: run the scripts in the order and with the arguments of dpkg and rpm."""
 
+import json
 import os
 import re
 import subprocess
 
 import pytest
+from cyclonedx.model.bom import Bom
 
+from raft_exporter import __version__
 from tests.deploy.package import PACKAGE, ROOT
 
 FILES = {
@@ -57,3 +60,29 @@ def test_only_a_removal_stops_the_sidecar_and_only_a_purge_deletes_its_files(tmp
 def test_an_installation_into_an_image_needs_no_running_systemd(tmp_path):
     assert run(tmp_path, ["postinstall configure"]) == []
     assert (tmp_path / "etc/raft-exporter").stat().st_mode & 0o777 == 0o750
+
+
+def test_the_checksums_cover_each_file_and_the_sbom_even_after_a_second_run(tmp_path):
+    (tmp_path / "images").mkdir()  # as in the release workflow
+    for content in ("first", "second"):
+        (tmp_path / "a package.deb").write_text(content)
+        subprocess.run([ROOT / "scripts/inventory", tmp_path], check=True)
+    checked = subprocess.check_output(["sha256sum", "--check", "SHA256SUMS"], cwd=tmp_path, text=True)
+    names = [line.rpartition(": ")[0] for line in checked.splitlines()]
+    assert names == ["a package.deb", f"raft-exporter-{__version__}.cdx.json"]
+
+
+def test_the_sbom_has_each_locked_dependency(tmp_path):
+    subprocess.run([ROOT / "scripts/inventory", tmp_path], check=True)
+    sbom = Bom.from_json(json.loads((tmp_path / f"raft-exporter-{__version__}.cdx.json").read_text()))
+    lines = (ROOT / "requirements.lock").read_text().splitlines()
+    locked = {line.split()[0] for line in lines if line[:1].isalnum()}
+    assert {f"{each.purl.name}=={each.purl.version}" for each in sbom.components} == locked
+    assert sbom.metadata.component.version == __version__
+
+
+@pytest.mark.parametrize("file", ["Makefile", ".github/workflows/release.yml"])
+def test_a_local_build_and_a_release_write_them_with_one_script(file):
+    text = (ROOT / file).read_text()
+    assert re.search(r"(?m)^\s+scripts/inventory$", text)
+    assert not re.search("sha256sum|cyclonedx", text)
