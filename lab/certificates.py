@@ -6,6 +6,8 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import trustme
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
 from msgspec import Struct
 
 
@@ -25,6 +27,32 @@ def write_tls_dir(folder: Path, authority: trustme.CA, *names: str, **options: o
     issued.private_key_pem.write_to_path(folder / "tls.key")
     authority.cert_pem.write_to_path(folder / "ca.crt")
     return folder
+
+
+def authority_for(
+    days: float, name: str, issuer: trustme.CA, same_key: trustme.CA | None = None
+) -> trustme.CA:
+    """Return an intermediate CA that expires in ``days``. With ``same_key``, it renews that CA."""
+    key_pem = (same_key or trustme.CA()).private_key_pem.bytes()
+    key, issuer_key = (
+        serialization.load_pem_private_key(pem, None) for pem in (key_pem, issuer.private_key_pem.bytes())
+    )
+    now = datetime.now(UTC)
+    certificate = (
+        x509.CertificateBuilder()
+        .issuer_name(x509.load_pem_x509_certificate(issuer.cert_pem.bytes()).subject)
+        .subject_name(x509.Name.from_rfc4514_string(f"CN={name}"))
+        .public_key(key.public_key())
+        .serial_number(x509.random_serial_number())
+        .not_valid_before(now - timedelta(days=1800))
+        .not_valid_after(now + timedelta(days=days))
+        .add_extension(x509.BasicConstraints(ca=True, path_length=None), critical=True)
+        .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+        .sign(issuer_key, hashes.SHA256())
+    )
+    authority = trustme.CA.from_pem(certificate.public_bytes(serialization.Encoding.PEM), key_pem)
+    authority.parent_cert = issuer
+    return authority
 
 
 class Certificates:

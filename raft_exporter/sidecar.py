@@ -155,7 +155,11 @@ class Sidecar:
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
-        self._certificates = CertificateFiles(self._tls_settings, lambda: self._access.settings.chain)
+        self._certificates = CertificateFiles(
+            self._tls_settings,
+            lambda: self._access.settings.chain,
+            lambda: {"node.api.tls": self._node.chain, "probe.tls": self._probing.own_chain},
+        )
         self._reloader = Reloader(config, load or (lambda: config), self._apply, self._wall)
         self._tasks = Tasks()
         self._booted_at = booted_at()

@@ -1,6 +1,7 @@
 """Reads from certificate files when they expire, and which names they are valid for.
 
-The health checks use this to warn before the sidecar's own certificates and CAs expire.
+The health checks use this to warn before the sidecar's own certificates and CAs expire. That includes
+each CA in the chains of the sidecar and of its node.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import math
 import warnings
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
@@ -33,35 +34,57 @@ class CertificateFiles:
 
     ``settings`` returns those settings by their configuration key, such as ``probe.tls``. ``served`` returns
     the certificate of the sidecar's own port. That one is not read from its file, because the sidecar keeps
-    serving the old certificate if a new one can't be used.
+    serving the old certificate if a new one can't be used. ``verified`` returns the chains that the node has
+    shown as PEM, by the key of the settings that have verified them.
     """
 
     def __init__(
         self,
         settings: Callable[[], Mapping[str, TlsConfig | None]],
         served: Callable[[], ServedChain | None] = lambda: None,
+        verified: Callable[[], Mapping[str, bytes]] = dict,
     ) -> None:
         self.files: tuple[CertificateFile, ...] = ()
         self._settings = settings
         self._served = served
+        self._verified = verified
         self._state: object = None
 
     async def run(self) -> None:
         """Read the files whenever they change."""
         while True:
             paths, served = dict(_paths(self._settings())), self._served()
-            if paths or served:
-                await asyncio.to_thread(self._read, paths, served)
+            chains = [(key, pem) for key, pem in self._verified().items() if pem]
+            if paths or served or chains:
+                await asyncio.to_thread(self._read, paths, served, chains)
             else:
                 self.files, self._state = (), None
             await asyncio.sleep(_INTERVAL)
 
-    def _read(self, paths: Mapping[str, str], served: ServedChain | None) -> None:
-        state = paths, state_of(paths.values()), served
-        if state != self._state:
-            self._state = state
-            own = _limiting(SERVED_KEY, served.path, served.pem) if served else None
-            self.files = tuple(filter(None, [own, *(read(key, path) for key, path in paths.items())]))
+    def _read(
+        self, paths: Mapping[str, str], served: ServedChain | None, chains: Sequence[tuple[str, bytes]]
+    ) -> None:
+        state = paths, state_of(paths.values()), served, chains
+        if state == self._state:
+            return
+        self._state = state
+        own = _limiting(SERVED_KEY, served.path, served.pem) if served else None
+        files = list(filter(None, [own, *(read(key, path) for key, path in paths.items())]))
+        for section, chain in (*chains, *_own_chains(paths, served)):
+            key = f"{section}.ca_file"
+            for found in authorities_of(chain, key, paths.get(key, "")):
+                if not any((each.key, each.certificate) == (key, found.certificate) for each in files):
+                    files.append(found)
+        self.files = tuple(files)
+
+
+def _own_chains(paths: Mapping[str, str], served: ServedChain | None) -> Iterator[tuple[str, bytes]]:
+    """Yield each chain that the sidecar shows, with the key of the settings whose CAs can complete it."""
+    if served:
+        yield "reports.tls", served.pem
+    for key, path in paths.items():
+        if Purpose.of(key) is Purpose.CLIENT:
+            yield key.removesuffix(".cert_file"), _content(path)
 
 
 def _paths(settings: Mapping[str, TlsConfig | None]) -> Iterator[tuple[str, str]]:
@@ -79,9 +102,47 @@ def read(key: str, path: str) -> CertificateFile | None:
     the last one, because one is enough, as during a rotation. Return None if the file has no readable
     certificate: the connection that uses the file then reports the error.
     """
+    return _limiting(key, path, _content(path))
+
+
+def authorities_of(chain: bytes, key: str, path: str) -> list[CertificateFile]:
+    """Return the CAs on which the first certificate of ``chain`` relies, up to one in the CA file ``path``.
+
+    The file alone does not show them: it can lack an intermediate CA, or have one that is no longer used. As
+    in TLS, an issuer in the file comes first. If it has several versions, the one that expires last counts.
+    """
+    trusted: list[x509.Certificate] = []
+    with suppress(ValueError), _parsed(_content(path)) as certificates:
+        trusted = certificates
+    found = []
+    with suppress(ValueError), _parsed(chain) as certificates:
+        certificate, *shown = certificates
+        while certificate not in trusted:
+            issuers = _issuers(certificate, trusted) or _issuers(certificate, shown)
+            if not issuers:
+                break
+            certificate = max(issuers, key=lambda each: each.not_valid_after_utc)
+            shown = [each for each in shown if each not in issuers]
+            place = path if certificate in trusted else ""
+            found.append(CertificateFile(key, place, _validity(certificate), in_chain=True))
+    return found
+
+
+def _issuers(certificate: x509.Certificate, candidates: Sequence[x509.Certificate]) -> list[x509.Certificate]:
+    from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm  # noqa: PLC0415 - see _parsed
+
+    found = []
+    for each in candidates:
+        with suppress(ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
+            certificate.verify_directly_issued_by(each)
+            found.append(each)
+    return found
+
+
+def _content(path: str) -> bytes:
     with suppress(OSError, ValueError), Path(path).open("rb") as file:
-        return _limiting(key, path, file.read(_MAX_BYTES))
-    return None
+        return file.read(_MAX_BYTES)
+    return b""
 
 
 def _limiting(key: str, path: str, pem: bytes) -> CertificateFile | None:
@@ -108,14 +169,15 @@ def chain_end(pem: str) -> float:
 def certificates_in(pem: bytes) -> list[Certificate]:
     """Return the certificates in PEM data. ValueError if it has none, or if one is damaged."""
     with _parsed(pem) as certificates:
-        return [
-            Certificate(
-                each.not_valid_before_utc.timestamp(),
-                each.not_valid_after_utc.timestamp(),
-                name=_common_name(each.subject),
-            )
-            for each in certificates
-        ]
+        return [_validity(each) for each in certificates]
+
+
+def _validity(certificate: x509.Certificate) -> Certificate:
+    return Certificate(
+        certificate.not_valid_before_utc.timestamp(),
+        certificate.not_valid_after_utc.timestamp(),
+        name=_common_name(certificate.subject),
+    )
 
 
 def names_in(pem: bytes) -> list[str]:

@@ -249,6 +249,11 @@ class NodeSources:
         return None if self._api is None else self._api.new_connections.certificate
 
     @property
+    def chain(self) -> bytes:
+        """The last verified chain of the node's API as PEM. Empty without one."""
+        return b"" if self._api is None else self._api.new_connections.chain
+
+    @property
     def sign(self) -> Sign | None:
         """The fault that requests to the node's API show, such as an expired certificate.
 

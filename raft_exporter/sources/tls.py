@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import ssl
+import sys
 from pathlib import Path
 from typing import Any, Final
 
@@ -75,7 +76,16 @@ def certificate_of(connection: ssl.SSLObject) -> Certificate | None:
         unix_end=ssl.cert_time_to_seconds(fields["notAfter"]),
         issuer=str(fields["issuer"]),
         dns_names=frozenset(name for kind, name in fields.get("subjectAltName", ()) if kind == "DNS"),
+        chain=verified_chain(connection),
     )
+
+
+def verified_chain(connection: ssl.SSLObject) -> bytes:
+    """Return the certificate of the other side, and the CAs that have verified it, as PEM."""
+    if sys.version_info >= (3, 13):
+        return "".join(map(ssl.DER_cert_to_PEM_cert, connection.get_verified_chain())).encode()
+    chain = connection._sslobj.get_verified_chain()  # type: ignore[attr-defined]
+    return "".join(each.public_bytes() for each in chain or ()).encode()
 
 
 def sign_of(error: BaseException | None) -> Sign | None:

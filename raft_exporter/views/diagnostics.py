@@ -155,6 +155,7 @@ _RENEWALS = {
     "sidecar picks them up by itself",
     Purpose.CA: "add a new CA to this file on all hosts, and only then issue certificates from it",
 }
+_RENEW_CHAIN = "issue new certificates from a new CA, once all hosts trust that CA or its root"
 _UNTIL_FIXED = "unknown until the checks of the API pass"
 _EMPTIED = Check(
     "API",
@@ -240,7 +241,8 @@ def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
             )
             continue
         is_due = file.is_due(around.unix_time)
-        hint = _RENEWALS[file.purpose] if is_due else ""
+        renewal = _RENEW_CHAIN if file.in_chain else _RENEWALS[file.purpose]
+        hint = renewal if is_due else ""
         yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)
 
 

@@ -243,7 +243,9 @@ class Exposition:
         yield metrics.LOG_MESSAGES_SUPPRESSED, _one(OUTPUT.suppressed)
         yield metrics.STORE_ERRORS, _one(self._store_errors())
         files = self._health.sidecar.certificate_files
-        yield metrics.CERTIFICATE_EXPIRY, [((file.key,), file.certificate.unix_end) for file in files]
+        latest_first = sorted(files, key=lambda file: -file.certificate.unix_end)
+        earliest = {(file.key,): file.certificate.unix_end for file in latest_first}
+        yield metrics.CERTIFICATE_EXPIRY, list(earliest.items())
 
 
 def _internal_errors(url: str) -> Family:

@@ -527,7 +527,8 @@ STORE_ERRORS: Final = Metric(
 CERTIFICATE_EXPIRY: Final = Metric(
     "raft_exporter_certificate_expiry_timestamp_seconds",
     _G,
-    "Unix time at which one of the sidecar's own certificates or CAs expires. key is its setting.",
+    "Unix time at which one of the sidecar's own certificates or CAs expires. key is its setting. "
+    "For a CA file, an intermediate CA in use counts too.",
     ("key",),
 )
 INTERNAL_ERROR_COUNT: Final = Metric(

@@ -42,6 +42,8 @@ class Certificate(Struct, frozen=True):
     dns_names: frozenset[str] = frozenset()
     name: str = ""
     """The common name of its subject, if it is known."""
+    chain: bytes = b""
+    """For the certificate of a connection: the verified chain as PEM, beginning with this certificate."""
 
     @property
     def lifetime(self) -> float:
@@ -57,6 +59,11 @@ class CertificateFile(Struct, frozen=True):
     certificate: Certificate
     names: tuple[str, ...] = ()
     """For the sidecar's own certificate: the DNS names and IP addresses for which it is valid."""
+    in_chain: bool = False
+    """Whether ``certificate`` is a CA that a chain relies on, and not the one with which the file expires.
+
+    An example is an intermediate CA. ``path`` is empty if the file lacks that CA.
+    """
 
     @property
     def purpose(self) -> Purpose:
@@ -66,8 +73,12 @@ class CertificateFile(Struct, frozen=True):
     def when(self, unix_time: float) -> str:
         """Return a sentence with the file and its expiry."""
         what = f"{self.path} ({self.key})"
+        if not self.path:
+            what = f"the certificate chain for {self.key.removesuffix('.ca_file')}"
         if self.purpose is Purpose.CA and self.certificate.name:
             what = f'The CA "{self.certificate.name}" in {what}'
+        elif self.in_chain:
+            what = f"A CA in {what}"
         return f"{what} {expiry(self.certificate.unix_end - unix_time)}."
 
     def is_due(self, unix_time: float) -> bool:

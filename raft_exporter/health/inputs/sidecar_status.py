@@ -112,7 +112,9 @@ class SidecarStatus(Struct, frozen=True):
     def expired_api_file(self) -> CertificateFile | None:
         """The sidecar's expired client certificate or CA for the node's API, if requests to that API fail."""
         files = (file for file in self.certificate_files if self.node_error and file.key.startswith("node."))
-        return next((file for file in files if file.certificate.unix_end <= self.unix_time), None)
+        # An expired CA in the server's chain is a fault of the server's certificate, and not of a file.
+        expired = (file for file in files if file.certificate.unix_end <= self.unix_time)
+        return next((file for file in expired if not file.in_chain), None)
 
     @property
     def is_sealed(self) -> bool:

@@ -35,6 +35,8 @@ class NewConnections:
     def __init__(self, url: str, server_name: str | None) -> None:
         self._url, self._server_name = urlsplit(url), server_name
         self.certificate: Certificate | None = None
+        self.chain = b""
+        """The last verified chain. It stays while connections fail, because its CAs still expire."""
         self.sign: Sign | None = None
         """Why new connections fail. It changes only after two tests in a row with the same result."""
         self._last_sign: Sign | None = None
@@ -45,6 +47,7 @@ class NewConnections:
         try:
             async with asyncio.timeout(_PATIENCE):
                 self.certificate = await self._connect(context)
+            self.chain = self.certificate.chain if self.certificate else b""
         except (TimeoutError, ConnectionRefusedError):
             sign = Sign.NO_NEW_CONNECTIONS
         except OSError as error:

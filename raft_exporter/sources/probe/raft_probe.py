@@ -157,6 +157,8 @@ class RaftProber(Prober[Reply]):
         self._protocol = protocol
         self._any_id = _is_address(peer, address)
         self._is_at_term_zero = False
+        self.chain = b""
+        """The last verified chain of the member's port as PEM."""
         self.only_touches = False
         """Whether the prober tests only that the port is open, without letting the server see the connection.
 
@@ -220,6 +222,7 @@ class RaftProber(Prober[Reply]):
             self._report(Outcome.BAD_ANSWER, host_age=0.0, other_id=answer.id)
             return
         certificate = reply.certificate
+        self.chain = certificate.chain if certificate else b""
         left, lifetime = (
             (certificate.unix_end - time.time(), certificate.lifetime) if certificate else (None, None)
         )

@@ -133,6 +133,12 @@ class ProbeSource:
         has_api = api.url is not None or api.kind in SYSTEMS
         return probe.enabled and (not has_api or probe.port is not None or self._kind() is not None)
 
+    @property
+    def own_chain(self) -> bytes:
+        """The last verified chain of this node's Raft port as PEM. Empty without one."""
+        probers = (each for each in self._probers.workers() if isinstance(each, RaftProber))
+        return next((each.chain for each in probers if each.peer == self._state.node.id), b"")
+
     def _answers_own_sidecar(self, peer: str, now: float) -> bool:
         """Return whether the API of a member has just answered its own sidecar, so that its process runs."""
         member = self._state.members.get(peer)

@@ -1,10 +1,12 @@
 """The tickets for the certificate of the sidecar's port, and for the CAs."""
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import names_all
 from tests.health.sidecars import Sidecars
 
@@ -85,3 +87,20 @@ def test_the_ca_of_the_sidecars_is_not_called_that_of_the_cluster():
     (text,) = tickets(sidecars).values()
     assert names_all(text, "The CA for the monitoring", "/etc/reports.tls.ca_file.pem", "exchange reports")
     assert "the servers" not in text
+
+
+@pytest.mark.parametrize(("name", "words"), [("Issuing", 'The CA "Issuing"'), ("", "A CA")])
+def test_an_intermediate_ca_that_the_file_lacks_gets_the_ticket_of_a_ca(name, words):
+    intermediate = replace(file(CLUSTER_CA, 80, name=name), path="", in_chain=True)
+    sidecars = Sidecars().configure(certificate_files=(file(CLUSTER_CA, 1000), intermediate)).run(85)
+    (text,) = tickets(sidecars).values()
+    assert names_all(
+        text, "The cluster's CA", f"{words} in the certificate chain for node.api.tls", "80 days"
+    )
+
+
+@pytest.mark.parametrize("in_chain", [False, True])
+def test_an_expired_ca_in_the_chain_of_the_server_is_not_blamed_on_a_file_of_the_sidecar(in_chain):
+    expired = replace(file(CLUSTER_CA, -1), in_chain=in_chain)
+    status = SidecarStatus(certificate_files=(expired,), node_error="certificate has expired")
+    assert status.expired_api_file == (None if in_chain else expired)
