@@ -1,6 +1,7 @@
 """Authentication and authorization of HTTP requests (docs/api.md).
 
-- If the web configuration file has users, each request needs a user's password or the token.
+- If the web configuration file has users, each request needs a user's password or the token. Only
+  the runbook needs neither, because it is the same on each sidecar.
 - If the sidecars share a secret, a request for a report needs a proof of that secret or the token.
 - A change always needs the token.
 - A request through the Unix socket needs no credentials, because file permissions protect the socket.
@@ -12,7 +13,7 @@ import ipaddress
 import logging
 import math
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Container, Mapping, Sequence
 from typing import Final
 
 from aiohttp import web
@@ -48,6 +49,7 @@ HTTP_REASONS: Final = (
 REPORT: Final = "/api/v1/report"
 
 _MAX_TOKEN: Final = 4096
+_EXPECTED_TOKEN: Final = "expected this sidecar's bearer token"  # noqa: S105 - a message
 _SIGNED_REQUEST: Final = web.RequestKey("signed_request", VerifiedRequest)
 """The key under which a request keeps its verified signature, so that the response can be signed too."""
 
@@ -121,15 +123,21 @@ class Access:
         """The configured headers of every response. They override the default headers."""
         return self.settings.headers
 
-    async def answer(self, request: web.Request, handler: Handler) -> web.StreamResponse:
-        """Call ``handler``, or raise HTTPForbidden, HTTPUnauthorized or HTTPTooManyRequests."""
+    async def answer(
+        self, request: web.Request, handler: Handler, public: Container[str] = ()
+    ) -> web.StreamResponse:
+        """Call ``handler``, or raise HTTPForbidden, HTTPUnauthorized or HTTPTooManyRequests.
+
+        The routes with a path in ``public`` need no password.
+        """
         if not came_through_socket(request):
             self._check_rate()
             self._check_certificate(request)
-            is_report = _is_report(request)
-            if is_report:
+            route = _route_of(request)
+            if route == REPORT:
                 self._check_sidecar(request)
-            if self.settings.users and not (is_report and self._secrets is not None):
+            is_exempt = route in public or (route == REPORT and self._secrets is not None)
+            if self.settings.users and not is_exempt:
                 await self._check_user(request)
         return await handler(request)
 
@@ -142,7 +150,7 @@ class Access:
             raise web.HTTPForbidden(
                 reason="changes over TCP need a token: set web.token_file, or use the sidecar's Unix socket"
             )
-        raise self._refusal(request, "wrong_token", "expected this sidecar's bearer token", "Bearer")
+        raise self._refusal(request, "wrong_token", _EXPECTED_TOKEN, "Bearer")
 
     def close(self) -> None:
         """Stop the thread that compares passwords."""
@@ -194,6 +202,10 @@ class Access:
         if self._has_token(request):
             return
         scheme, given = authorization_of(request)
+        if scheme == "bearer" and "Origin" in request.headers:
+            # A browser has sent a wrong token. After any status 401, it would forget its user's password.
+            self._rejected("wrong_token")
+            raise web.HTTPForbidden(reason=_EXPECTED_TOKEN)
         right = scheme == "basic" and await self._passwords.right(_address(request), *user_of(given))
         if right is None:
             raise self._too_many(1.0)
@@ -234,9 +246,10 @@ async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResp
     return response
 
 
-def _is_report(request: web.Request) -> bool:
+def _route_of(request: web.Request) -> str:
+    """Return the path of the route that will handle a request. Empty if no route has its path and method."""
     resource = request.match_info.route.resource
-    return resource is not None and resource.canonical == REPORT
+    return "" if resource is None else resource.canonical
 
 
 def _address(request: web.Request) -> str:

@@ -24,7 +24,7 @@ from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRI
 from raft_exporter.web.access import Access, prove_answer
 from raft_exporter.web.api import Handlers, Parts
 from raft_exporter.web.page import page_routes
-from raft_exporter.web.runbook import runbook_routes
+from raft_exporter.web.runbook import RUNBOOK_PATHS, runbook_routes, sign_in_page
 from raft_exporter.web.stream import PageStream, Seconds
 
 _log = logging.getLogger(__name__)
@@ -79,7 +79,7 @@ def make_app(parts: Parts, access: Access) -> web.Application:
 
     @web.middleware
     async def authenticate(request: web.Request, handler: Handler) -> web.StreamResponse:
-        return await access.answer(request, handler)
+        return await access.answer(request, handler, RUNBOOK_PATHS)
 
     async def add_headers(_: web.Request, response: web.StreamResponse) -> None:
         for name, value in _HEADERS.items():
@@ -132,7 +132,11 @@ async def _errors_as_json(request: web.Request, handler: Handler) -> web.StreamR
     except web.HTTPException as error:
         if error.status < 400:
             raise
-        response = _error(error.status, error.reason)
+        asks_password = error.headers.get("WWW-Authenticate", "").startswith("Basic")
+        if asks_password and "text/html" in request.headers.get("Accept", ""):
+            response = sign_in_page(request)
+        else:
+            response = _error(error.status, error.reason)
         for name in _ERROR_HEADERS & error.headers.keys():
             response.headers[name] = error.headers[name]
         if error.keep_alive is False:

@@ -1,6 +1,6 @@
 """Serves the runbook of the alerts, and the pages of the docs that it links to, as HTML.
 
-So the links in notifications work without access to any other web site.
+So the links in notifications work without access to any other web site. The pages need no password.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ _PAGE: Final = """\
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
 <title>{title}</title>
-<link rel="icon" href="icon.svg" type="image/svg+xml">
-<link rel="stylesheet" href="page.css">
+<link rel="icon" href="{folder}icon.svg" type="image/svg+xml">
+<link rel="stylesheet" href="{folder}page.css">
 </head>
 <body class="manual">
-<header><nav aria-label="Links">{status_link}<a href="runbook.html">Runbook</a></nav></header>
+<header><nav aria-label="Links">{status_link}<a href="{folder}runbook.html">Runbook</a></nav></header>
 <main class="text panel">
 {body}</main>
 </body>
@@ -55,11 +55,33 @@ The renderer escapes all HTML, so the page restores this one tag.
 _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
     RUNBOOK_PAGE: "runbook.html"
 }
+_STYLE: Final = ("page.css", "icon.svg")
+_ARCHIVE: Final = "manual.tar"
+RUNBOOK_PATHS: Final = frozenset(f"/page/{name}" for name in (*_SERVED_AS.values(), *_STYLE, _ARCHIVE))
+"""The paths of all files of the runbook. They come from the package, and contain nothing about a cluster."""
+
+_SIGN_IN: Final = """\
+<h1>Sign in to raft-exporter</h1>
+<p>The user name or the password is wrong or missing. Reload this page to try again.</p>
+<p>Ask the cluster's operator for a password.
+<a href="{folder}security.html#tls-and-passwords">TLS and passwords</a> says where it is stored.</p>
+<p>The <a href="{folder}runbook.html">runbook</a> needs no password.</p>
+"""
 
 
 def runbook_routes() -> list[web.RouteDef]:
     """Return the route of each page, and that of the archive with all of them."""
-    return [*map(_route, MANUAL_PAGES), web.get("/page/manual.tar", _send_archive)]
+    return [*map(_route, MANUAL_PAGES), web.get(f"/page/{_ARCHIVE}", _send_archive)]
+
+
+def sign_in_page(request: web.Request) -> web.Response:
+    """Return the page that a browser shows if its user has no valid password."""
+    # The links are relative, because a proxy can serve the sidecar below a path.
+    folder = "../" * (request.rel_url.raw_path.count("/") - 1) + "page/"
+    page = _PAGE.format(title="Sign in", body=_SIGN_IN.format(folder=folder), status_link="", folder=folder)
+    return web.Response(
+        status=401, text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY}
+    )
 
 
 async def _send_archive(_: web.Request) -> web.Response:
@@ -70,7 +92,7 @@ async def _send_archive(_: web.Request) -> web.Response:
 def manual_archive() -> bytes:
     """Return all pages with their style sheet, for another web server. They link only to each other."""
     static = static_files("raft_exporter.web")
-    files = {name: static[f"/page/{name}"].content for name in ("page.css", "icon.svg")}
+    files = {name: static[f"/page/{name}"].content for name in _STYLE}
     for name, served_as in _SERVED_AS.items():
         files[served_as] = runbook_page(manual_text(name), is_served=False).encode()
     archive = io.BytesIO()
@@ -116,9 +138,8 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
             _redirect(link)
     title = html.escape(headings[0][1]) if headings else "Runbook"
     body = _ESCAPED_ANCHOR.sub(r'<a id="\1"></a>', parser.renderer.render(tokens, parser.options, {}))
-    return _PAGE.format(
-        title=title, body=body, status_link='<a href="../">Status page</a>' if is_served else ""
-    )
+    status_link = '<a href="../">Status page</a>' if is_served else ""
+    return _PAGE.format(title=title, body=body, status_link=status_link, folder="")
 
 
 def _adapt(token: Token) -> None:

@@ -1,17 +1,21 @@
 """Tests of every route and method with no, wrong and right credentials."""
 
 import base64
+import io
 import itertools
+import tarfile
 
 import bcrypt
 import msgspec
 import pytest
 from aiohttp import ClientTimeout
 from msgspec import Struct
+from yarl import URL
 
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import OutgoingRequest
+from raft_exporter.web.runbook import manual_archive
 from tests.web.fake_sidecar import FakeSidecar, cluster, member
 
 METHODS = ("GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS", "TRACE")
@@ -158,10 +162,27 @@ async def test_every_route_accepts_only_the_right_credentials(configured):
     assert sidecar.refused.total() == refused
 
 
-async def test_the_files_of_the_page_need_credentials():
+async def test_the_files_of_the_page_need_credentials_unless_they_belong_to_the_runbook():
     sidecar = guarded(GATES["users"])
     files = [(method, path) for method, path in sidecar.routes() if path.startswith("/page/")]
+    with tarfile.open(fileobj=io.BytesIO(manual_archive())) as archive:
+        runbook = {f"/page/{name}" for name in (*archive.getnames(), "manual.tar")}
     async with sidecar.client() as session:
-        for (method, path), shown in itertools.product(files, ("nothing", "a password")):
+        for (method, path), shown in itertools.product(files, ("nothing", "a wrong password", "a password")):
             async with session.request(method, path, headers=headers(shown)) as response:
-                assert response.status == (401 if shown == "nothing" else 200), path
+                assert response.status == (200 if shown == "a password" or path in runbook else 401), path
+
+
+@pytest.mark.parametrize(
+    ("method", "path"),
+    [
+        ("POST", "/page/runbook.html"),
+        ("GET", "/page/runbook.html/../../metrics"),
+        ("GET", "/page/runbook.html/"),
+        ("GET", "/metrics?/page/runbook.html"),
+        ("GET", "/api/v1/safe-to-restart/%2Fpage%2Frunbook.html"),
+    ],
+)
+async def test_a_request_that_only_resembles_one_for_the_runbook_needs_the_password(method, path):
+    async with guarded(GATES["users"]).client() as session:
+        assert (await session.request(method, URL(path, encoded=True))).status == 401
