@@ -27,6 +27,7 @@ _INTERVAL: Final = 5.0
 """Seconds between two checks whether the files have changed."""
 _MAX_BYTES: Final = 4 << 20
 _MAX_NAME: Final = 64
+_RSA_PSS: Final = "1.2.840.113549.1.1.10"
 
 
 class CertificateFiles:
@@ -195,6 +196,20 @@ def names_in(pem: bytes) -> list[str]:
             for name in extension.value
             if isinstance(name, x509.DNSName | x509.IPAddress)
         ]
+
+
+def has_negative_serial(pem: bytes) -> bool:
+    """Return whether a certificate in PEM data has a negative serial number. False if one is damaged."""
+    with suppress(ValueError), _parsed(pem) as certificates:
+        return any(each.serial_number < 0 for each in certificates)
+    return False
+
+
+def has_rsa_pss_key(pem: bytes) -> bool:
+    """Return whether a certificate in PEM data has a key of the type RSA-PSS. False if one is damaged."""
+    with suppress(ValueError), _parsed(pem) as certificates:
+        return any(each.public_key_algorithm_oid.dotted_string == _RSA_PSS for each in certificates)
+    return False
 
 
 def is_same_certificate(pem: bytes, other: bytes) -> bool:

@@ -105,7 +105,7 @@ def add_to(
     # A run for another purpose, such as a new token, must also work while the certificate is expired.
     if options.tls_dir or config is None:
         names = _own_names(plan, config)
-        check_folder(folder, names)
+        check_folder(folder, names, is_in_use=config is not None and _folder_of(plan.unit, config) == folder)
         require_readable(plan.unit, files_in(folder))
         plan.warnings += folder_warnings(folder)
         if not names:

@@ -1,6 +1,7 @@
 """Checks the folder of ``--tls-dir``, which has the certificate of a host's sidecars.
 
 The checks use a TLS handshake in memory, so they accept exactly what the other sidecars will accept.
+Prometheus uses Go's TLS client, which accepts less.
 """
 
 from __future__ import annotations
@@ -23,7 +24,7 @@ from raft_exporter.health.inputs.durations import expiry, in_words
 from raft_exporter.runtime.errors import NodeError, SetupError, system_reason
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources import certificate_files
-from raft_exporter.sources.tls import sign_of, tls_context
+from raft_exporter.sources.tls import sign_of, tls_context, verified_chain
 
 _T = TypeVar("_T")
 
@@ -37,6 +38,14 @@ _OF_A_SERVER: Final = re.compile(r"server\.[^.]+\.(consul|nomad)")
 _WRONG_PURPOSE: Final = 26
 """OpenSSL's X509_V_ERR_INVALID_PURPOSE."""
 _ROUND_TRIPS: Final = 3
+_BLOCK: Final = re.compile(
+    rb"(?P<bom>\xef\xbb\xbf)?-----BEGIN (?P<kind>TRUSTED |X509 )?CERTIFICATE-----(?P<body>[^-]+)-----END"
+)
+"""Matches a certificate in each form of PEM that OpenSSL reads."""
+_NEGATIVE_SERIAL: Final = (
+    "has a negative serial number, which current versions of Prometheus reject: reissue it"
+)
+_RSA_PSS: Final = "has an RSA-PSS key, which Prometheus rejects: reissue it with an RSA or ECDSA key"
 
 
 def files_in(folder: Path) -> list[Path]:
@@ -44,10 +53,11 @@ def files_in(folder: Path) -> list[Path]:
     return [folder / name for name in _KINDS]
 
 
-def check_folder(folder: Path, names: Sequence[str]) -> None:
+def check_folder(folder: Path, names: Sequence[str], *, is_in_use: bool = False) -> None:
     """Raise SetupError for the first fault of the files: their form, the pair, the dates, chain or name.
 
-    The certificate must be valid for one of ``names``. If that is empty, any name passes.
+    The certificate must be valid for one of ``names``. If that is empty, any name passes. A folder that
+    ``is_in_use`` passes even if Prometheus may reject it, because an older version may accept it.
     """
     if not folder.is_dir():
         raise SetupError(f"{folder}: expected a folder with {CERT_FILE}, {KEY_FILE} and {CA_FILE}")
@@ -83,16 +93,73 @@ def check_folder(folder: Path, names: Sequence[str]) -> None:
             f"{folder / CERT_FILE} is not valid for {' or '.join(names)}, to which Prometheus and the other "
             f"sidecars connect. It has {one_line(', '.join(has)) or 'no name (SAN)'}: issue a new one"
         )
+    if not is_in_use and (fault := _fault_for_prometheus(folder)):
+        raise SetupError(fault)
 
 
 def folder_warnings(folder: Path) -> Iterator[str]:
-    """Yield a warning for each file that is due for renewal already, and for a key that is not protected."""
+    """Yield warnings about a checked folder: a file that is due or unfit for Prometheus, or an open key."""
+    if fault := _fault_for_prometheus(folder):
+        yield fault
     for key, name in ((SERVED_KEY, CERT_FILE), (_CA_KEY, CA_FILE)):
         if (file := certificate_files.read(key, str(folder / name))) and file.is_due(time.time()):
             yield f"{file.path} {expiry(file.certificate.unix_end - time.time())}, so a ticket will follow"
     key_file = folder / KEY_FILE
     if key_file.stat().st_mode & stat.S_IROTH and folder.stat().st_mode & stat.S_IXOTH:
         yield f"each user of this host can read {key_file}: give it the group raft-exporter, and the mode 640"
+
+
+def _fault_for_prometheus(folder: Path) -> str:
+    """Return why Go's TLS client rejects a folder that OpenSSL accepts, or an empty text.
+
+    Go skips each CA that it can't read. That is no fault if the other CAs verify the certificate.
+    """
+    for block in _blocks(folder / CERT_FILE):
+        if certificate_files.has_negative_serial(_plain_pem(block)):
+            return f"{folder / CERT_FILE}: a certificate {_NEGATIVE_SERIAL}"
+    usable, skipped = "", []
+    for block in _blocks(folder / CA_FILE):
+        if reason := _why_go_skips(block):
+            skipped.append(reason)
+        else:
+            usable += _plain_pem(block).decode()
+    chain = _verified_chain(folder, usable)
+    if not chain and skipped:
+        return f"{folder / CA_FILE}: a CA {', and a CA '.join(dict.fromkeys(skipped))}"
+    if certificate_files.has_rsa_pss_key(chain):
+        return f"{folder / CERT_FILE}: a certificate {_RSA_PSS}"
+    return ""
+
+
+def _blocks(path: Path) -> Iterator[re.Match[bytes]]:
+    return _BLOCK.finditer(path.read_bytes())
+
+
+def _plain_pem(block: re.Match[bytes]) -> bytes:
+    return b"-----BEGIN CERTIFICATE-----\n%b\n-----END CERTIFICATE-----\n" % b"\n".join(block["body"].split())
+
+
+def _why_go_skips(authority: re.Match[bytes]) -> str:
+    if authority["bom"]:
+        return "follows a byte order mark (BOM), so Prometheus ignores it: remove the mark"
+    if authority["kind"]:
+        return (
+            f'is stored as "{authority["kind"].decode()}CERTIFICATE", so Prometheus ignores it: convert it '
+            "with openssl x509"
+        )
+    if certificate_files.has_negative_serial(_plain_pem(authority)):
+        return _NEGATIVE_SERIAL
+    return _RSA_PSS if certificate_files.has_rsa_pss_key(_plain_pem(authority)) else ""
+
+
+def _verified_chain(folder: Path, authorities: str) -> bytes:
+    """Return the chain with which these CAs verify the folder's certificate. Empty if they do not."""
+    if not authorities:
+        return b""
+    with suppress(NodeError, ssl.SSLError):
+        client = tls_context(TlsConfig(), authorities)
+        return verified_chain(_connect(_server_context(folder), client, None))
+    return b""
 
 
 def _parsed(parse: Callable[[bytes], _T], path: Path, text: str) -> _T:
@@ -134,6 +201,15 @@ def _handshake(server: ssl.SSLContext, folder: Path, name: str | None) -> ssl.SS
         client = tls_context(TlsConfig(ca_file=str(folder / CA_FILE)))
     except NodeError as error:
         raise SetupError(f"{folder / CA_FILE}: expected certificates as PEM") from error
+    try:
+        _connect(server, client, name)
+    except ssl.SSLError as error:
+        return error
+    return None
+
+
+def _connect(server: ssl.SSLContext, client: ssl.SSLContext, name: str | None) -> ssl.SSLObject:
+    """Return the client's end of a connection in memory. SSLError if the handshake fails."""
     client.check_hostname = name is not None
     client.hostname_checks_common_name = False  # Prometheus ignores the common name
     to_server, to_client = ssl.MemoryBIO(), ssl.MemoryBIO()
@@ -141,13 +217,10 @@ def _handshake(server: ssl.SSLContext, folder: Path, name: str | None) -> ssl.SS
         client.wrap_bio(to_client, to_server, server_hostname=name),
         server.wrap_bio(to_server, to_client, server_side=True),
     )
-    try:
-        for end in ends * _ROUND_TRIPS:
-            with suppress(ssl.SSLWantReadError):
-                end.do_handshake()
-    except ssl.SSLError as error:
-        return error
-    return None
+    for end in ends * _ROUND_TRIPS:
+        with suppress(ssl.SSLWantReadError):
+            end.do_handshake()
+    return ends[0]
 
 
 def _untrusted(folder: Path, error: ssl.SSLError) -> str:

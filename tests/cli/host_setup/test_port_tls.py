@@ -1,5 +1,7 @@
 """Which sidecars get TLS and a password from ``setup``, and when it warns or refuses."""
 
+import codecs
+
 import bcrypt
 import pytest
 import trustme
@@ -129,3 +131,13 @@ def test_a_second_run_keeps_the_web_file_and_a_new_password_keeps_the_other_user
     settings = web_file.load(path)
     assert (settings.chain.path, settings.users["ann"]) == (str(folder / "tls.crt"), ann)
     assert bcrypt.checkpw(b"second", settings.users["prometheus"])
+
+
+def test_a_folder_that_prometheus_may_reject_is_refused_only_if_the_sidecar_does_not_use_it_yet(tmp_path):
+    folder = write_tls_dir(tmp_path / "tls", trustme.CA(), "127.0.0.1")
+    authority = folder / "ca.crt"
+    authority.write_bytes(trustme.CA().cert_pem.bytes() + codecs.BOM_UTF8 + authority.read_bytes())
+    for text in (None, PLAIN_TEXT, OURS):
+        with pytest.raises(SetupError, match="byte order mark"):
+            planned(folder, text)
+    assert "byte order mark" in planned(folder, OURS.replace("/d/", f"{folder}/")).warnings[0]
