@@ -241,6 +241,8 @@ def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
             )
             continue
         is_due = file.is_due(around.unix_time)
+        if file.in_chain and not is_due:
+            continue  # one line for each file is enough
         renewal = _RENEW_CHAIN if file.in_chain else _RENEWALS[file.purpose]
         hint = renewal if is_due else ""
         yield Check("certificate", not is_due, file.when(around.unix_time).removesuffix("."), hint)

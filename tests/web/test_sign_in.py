@@ -1,5 +1,6 @@
 """A colleague opens the links of a sidecar that requires a password."""
 
+import re
 import ssl
 import subprocess
 
@@ -9,9 +10,9 @@ from playwright.sync_api import expect
 
 from lab.programs import find
 from raft_exporter.config.web_file import WebSettings
+from raft_exporter.runtime.packaged_files import manual_text
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.unix_socket import SOCKET
-from tests.deploy.test_manual_commands import block
 from tests.e2e.browser import appearance_faults
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 from tests.web.tls import CA
@@ -51,7 +52,8 @@ def test_the_manual_copies_the_runbook_from_a_sidecar_with_tls(tmp_path):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     CA.issue_cert("127.0.0.1").configure_cert(context)
     with guarded(tls=context, socket=str(tmp_path / "s")):
-        command = block("alerting", "manual.tar").replace(SOCKET, str(tmp_path / "s"))
+        (command,) = re.findall(r"(?m)^.*manual\.tar.*$", manual_text("alerting.md"))
+        command = command.replace(SOCKET, str(tmp_path / "s"))
         subprocess.run(["bash", "-eo", "pipefail", "-c", command], cwd=tmp_path, check=True)
     assert 'id="raftquorumlost"' in (tmp_path / "runbook/runbook.html").read_text()
 
