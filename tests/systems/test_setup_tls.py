@@ -61,8 +61,9 @@ def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
         assert len(re.findall(r"(?m)^n\d: \d+ bytes", second.run("raft-exporter bundle"))) == 3
         assert "sidecars of n1, n2, n3." in second.run("raft-exporter override set n3 ignore --reason test")
         status = f"curl --silent --output /dev/null --write-out '%{{http_code}}' --cacert {TLS_DIR}/ca.crt"
-        for path in ("/", "/metrics", "/-/healthy", "/page/runbook.html", "/api/v1/report"):
+        for path in ("/", "/metrics", "/-/healthy", "/page/main.js", "/api/v1/report"):
             assert second.run(f"{status} https://{first.address}:19641{path}") == "401"
+        assert second.run(f"{status} https://{first.address}:19641/page/runbook.html") == "200"
         nobody = "cd /; setpriv --reuid 65534 --regid 65534 --clear-groups raft-exporter"
         assert "it requires TLS. Run this as root" in second.sh(f"{nobody} status").stderr
         second.run(f"{nobody} healthcheck")
