@@ -239,6 +239,11 @@ def test_a_short_log_that_turns_out_to_be_of_another_cluster_does_not_end_by_its
     assert cluster.losses_found() == 3
 
 
+def test_a_short_log_does_not_replace_the_stored_loss_of_the_identity():
+    cluster = taken_over().lose_leader().serve("").restart("n1", store=True)
+    assert not cluster.elect("n1", 900).run(6)["n1"].table.history.loss.entries
+
+
 def test_one_server_that_was_initialized_by_mistake_has_lost_nothing():
     cluster = Cluster()
     cluster.served["n3"], cluster.without_entries, cluster.logs["n3"] = "own", {"n3"}, 10
