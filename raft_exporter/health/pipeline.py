@@ -331,8 +331,9 @@ class HealthChecks:
         """
 
         def members(check: HealthCheck) -> set[str]:
-            keys = (*self.findings.firing, *(self.ledger.open if check.needs_one_sidecar else ()))
-            return {peer for name, peer in keys if name == check.name}
+            of_others = self.ledger.open if check.needs_one_sidecar else {}
+            found = (*self.findings.firing.items(), *of_others.items())
+            return {peer for (name, peer), problem in found if name == check.name and problem.blames_member}
 
         return MemberFaults(
             absent=self.findings.absent,

@@ -82,6 +82,19 @@ def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
         yield f"The name server is failing on {where}. A server that restarts can't reconnect."
 
 
+def _can_open_raft_links(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that new connections reach the Raft ports, to and from the server.
+
+    Behind a firewall that spares the open connections, a voter works until its restart closes them. A voter
+    that is already cut off has nothing to lose.
+    """
+    found, voter = asked.health.findings.links.diagnosis, asked.verdict.voters.get(asked.peer)
+    works = voter is not None and (voter.takes_part or asked.verdict.vote.follows_successor(asked.peer))
+    links = _links(asked, lambda source, target: (source, target) in found.failed)
+    if links and works and asked.peer in found.suspects and not asked.is_repair:
+        yield f"New connections to the Raft port fail {links}. Open it, or a restarted server may not rejoin."
+
+
 def _can_join_gossip(asked: RestartQuestion) -> Iterator[str]:
     """Prove that new TCP connections reach the gossip ports, to and from the server. It needs them to join.
 
@@ -102,11 +115,17 @@ def assumptions_about_server(asked: RestartQuestion) -> Iterator[str]:
 
 
 def _gossip_links(asked: RestartQuestion, sign: Sign) -> str:
-    """Return the links with this sign between the server and the voters that run, as in "from n1 to n2"."""
-    state, signs = asked.state, asked.health.signs(asked.state, asked.now)
+    """Return the server's links that have this sign."""
+    signs = asked.health.signs(asked.state, asked.now)
+    return _links(asked, lambda source, target: source in signs.get((target, sign), ()))
+
+
+def _links(asked: RestartQuestion, selects: Callable[[str, str], bool]) -> str:
+    """Return the selected links between the server and the voters that run, as in "from n1 to n2"."""
+    state = asked.state
     running = [other for other in asked.others if not asked.verdict.vote.is_down(other)]
-    targets = [other for other in running if asked.peer in signs.get((other, sign), ())]
-    sources = [other for other in running if other in signs.get((asked.peer, sign), ())]
+    targets = [other for other in running if selects(asked.peer, other)]
+    sources = [other for other in running if selects(other, asked.peer)]
     outgoing = f"from {asked.name} to {state.names_of(targets)}" if targets else ""
     incoming = f"from {state.names_of(sources)} to {asked.name}" if sources else ""
     return ", and ".join(filter(None, (outgoing, incoming)))
@@ -211,6 +230,7 @@ OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (
     _can_come_back,
     _is_not_removed,
     _can_find_members,
+    _can_open_raft_links,
     _can_join_gossip,
     _may_stop_leading,
 )

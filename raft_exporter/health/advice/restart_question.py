@@ -66,7 +66,10 @@ class RestartQuestion:
         received = vote.fresh.get(self.peer)
         contact = received.members.get(self.peer) if received else None
         works = contact is not None and not contact.unanswered and bool(vote.process_runs(self.peer))
-        return works and not vote.is_down(self.peer) and member.detected.reason in _NO_ANSWER
+        # The server answers its own sidecar, which therefore needs the failed links of the others.
+        is_unreachable = self.peer in self.health.findings.links.diagnosis.incoming
+        looks_dead = is_unreachable or member.detected.reason in _NO_ANSWER
+        return works and looks_dead and not vote.is_down(self.peer)
 
     def worded(self, problem: Problem, sidecar: SidecarStatus | None = None) -> Problem:
         """Return a problem with its texts. ``sidecar`` replaces this sidecar's status and wording."""

@@ -120,8 +120,7 @@ def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:
 
     A voter that was only down, and has returned, keeps its short wait.
     """
-    vote = asked.verdict.vote
-    told = (alert for received in vote.recent.values() for alert in received.assessment.told)
+    told = (alert for received in asked.verdict.vote.recent.values() for alert in received.assessment.told)
     named = {
         peer for alert in told if alert.gravity >= Gravity.AT_RISK for peer in (alert.peer, *alert.missing)
     }
@@ -130,7 +129,7 @@ def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:
             f"{asked.state.name_of(peer)} has failed, and its page is still open.", ends_by_itself=True
         )
         for peer in named.intersection(asked.others)
-        if has_dropped_out(vote.recent.values(), peer)
+        if has_dropped_out(_witnesses(asked), peer)
     }
 
 
@@ -167,23 +166,27 @@ def _with_problem(asked: RestartQuestion) -> dict[str, _Doubt]:
     return {
         problem.peer: _Doubt(asked.worded(problem).summary)
         for problem in reversed(asked.verdict.problems)
-        if problem.check.restart is Restart.NOT_COUNTED and not problem.disabled
+        if problem.check.restart is Restart.NOT_COUNTED and problem.blames_member and not problem.disabled
     }
 
 
-def _on_probation(asked: RestartQuestion) -> dict[str, _Doubt]:
-    """Return the voters that have not kept up for long enough since a restart or a dropout.
+def _witnesses(asked: RestartQuestion) -> list[ReceivedReport]:
+    """Return the reports that count as evidence of the voters' restarts and dropouts.
 
     The last report of a sidecar that has stopped counts too: the death of a witness repairs nothing. The
     sidecars of non-voters do not count, because the quorum needs none of their links. Nor does the sidecar of
     a voter that can't open connections, to which all others seem to drop out.
     """
-    state, voters = asked.state, [asked.peer, *asked.others]
-    reports: Mapping[str, ReceivedReport] = {**state.reports.latest(), **asked.verdict.vote.recent}
+    reports: Mapping[str, ReceivedReport] = {**asked.state.reports.latest(), **asked.verdict.vote.recent}
     at_fault = asked.health.findings.links.diagnosis.outgoing
-    of_voters = [reports[voter] for voter in voters if voter in reports and voter not in at_fault]
+    return [reports[each] for each in (asked.peer, *asked.others) if each in reports and each not in at_fault]
+
+
+def _on_probation(asked: RestartQuestion) -> dict[str, _Doubt]:
+    """Return the voters that have not kept up for long enough since a restart or a dropout."""
+    state, voters = asked.state, [asked.peer, *asked.others]
     doubts = {}
-    for peer, probation in probations(of_voters, voters, asked.now).items():
+    for peer, probation in probations(_witnesses(asked), voters, asked.now).items():
         what = "has just restarted" if probation.seconds == AFTER_RESTART else "has dropped out recently"
         sentence = f"{state.name_of(peer)} {what}, and must first keep up for {probation.seconds:g} s."
         doubts[peer] = _Doubt(sentence, ends_by_itself=True)

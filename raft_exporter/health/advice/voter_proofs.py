@@ -41,6 +41,7 @@ class Lack(Enum):
         "{member} {has} not served a request that needs the leader since {its} start. If that lasts, run "
         "raft-exporter doctor there."
     )
+    FORWARDING = "{member} can't forward requests to the leader. Run raft-exporter doctor there."
 
 
 class VoterProofs:
@@ -102,7 +103,12 @@ class VoterProofs:
                 return Lack.ENTRY
             if self._asked.health.sidecar.profile.takes_any_write:
                 return Lack.WRITE
-        return Lack.REQUEST if proofs.tests_requests and peer not in self._served else None
+        if proofs.tests_requests and peer not in self._served:
+            return Lack.REQUEST
+        # A later failure refutes the proof. But the leader may be its cause, and must be able to restart.
+        verdict = self._asked.verdict
+        fails = peer in verdict.vote.cannot_forward() and self._asked.peer != verdict.leader
+        return Lack.FORWARDING if fails else None
 
     def _about(self, peers: Collection[str]) -> TemplateContext:
         state = self._asked.state

@@ -205,6 +205,11 @@ class Cause(Struct, frozen=True):
     not, it ignores that rule. For example, a leader behind a firewall would still be behind it after a
     restart.
     """
+    blames_member: bool = True
+    """Whether the cluster can rely less on the member that the problem names.
+
+    For example, a follower can't forward requests. The ticket names the leader, which works.
+    """
     settles_in: float = SETTLES_IN
     """Seconds for which this cause must last before it replaces the cause of a problem that already fires."""
     is_recovery: bool = False

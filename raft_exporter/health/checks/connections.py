@@ -74,6 +74,7 @@ _NO_FORWARDING: Final = Cause(
     "no_forwarding",
     "The leader itself works: send clients to {member} for now. {check_forwarding}",
     "Not all servers can forward requests to the leader {member}.",
+    blames_member=False,
 )
 NOT_FORWARDED: Final = Cause(
     _NO_FORWARDING.name,

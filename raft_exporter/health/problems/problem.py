@@ -172,6 +172,11 @@ class Problem(Struct, frozen=True, kw_only=True):
         return self.check.severity is Severity.CRITICAL and not self.muted
 
     @property
+    def blames_member(self) -> bool:
+        """Whether the problem is a fault of the member that it names."""
+        return self.cause is None or self.cause.blames_member
+
+    @property
     def restart(self) -> Restart:
         """Which members ``safe-to-restart`` allows to restart while this problem fires.
 

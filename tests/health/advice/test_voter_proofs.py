@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
 from raft_exporter.config.profiles import profile_of
 from tests.cluster.story import refused
+from tests.health.faults import FAILS
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 NODES = "n1", "n2", "n3"
@@ -156,9 +157,36 @@ def test_a_voter_that_only_looks_dead_needs_the_proofs_of_the_others():
     cluster = serving()
     cluster.block("n3", refused)
     cluster.status["n2"]["applied_index"] = 12
-    assert "n2 has not stored and applied" in cluster.run(20).advice("n1", "n3").reasons[0]
+    assert "n2 has not stored and applied" in cluster.run(20).advice("n1", "n3").reasons[1]
     cluster.dead = {"n3"}
     assert cluster.run(5).advice("n1", "n3").safe
+
+
+def test_a_voter_that_works_only_on_open_connections_may_not_restart():
+    cluster = serving()
+    cluster.block("n3", refused, ways=["in"])
+    cluster.run(20)
+    for asked in ("n1", "n3"):
+        advice = cluster.advice(asked, "n3")
+        assert advice.reasons[0].startswith("New connections to the Raft port fail from n1 and n2 to n3.")
+        assert not advice.repair
+    cluster.dead = {"n3"}
+    assert cluster.run(5).advice("n1", "n3").safe
+
+
+def test_a_sidecar_that_cannot_connect_does_not_turn_the_restart_of_another_voter_into_a_dropout():
+    cluster = serving(5)
+    cluster.dead = {"n3", "n4"}
+    cluster.run(30).dead = set()
+    cluster.run(8).block("n2", refused, ways=["out"])
+    assert not any("n3" in reason for reason in cluster.run(25).advice("n1", "n5").reasons)
+
+
+def test_a_follower_that_cannot_forward_may_restart_but_the_other_follower_may_not():
+    cluster = serving()
+    cluster.evidence["n2"] = [FAILS]
+    assert cluster.run(35).released() == {"n1", "n2"}
+    assert cluster.advice("n1", "n3").reasons[0].startswith("n2 can't forward requests to the leader.")
 
 
 def test_a_voter_that_has_marked_itself_as_removed_can_not_return():

@@ -69,15 +69,19 @@ def test_a_report_without_a_row_for_a_member_shows_no_failed_link():
     assert sidecars.run(45).answers() == {("n1", True, "quorum_at_risk", "peer_unreachable n2")}
 
 
-def test_only_the_host_that_cannot_connect_may_restart():
+def test_no_voter_may_restart_while_one_cannot_connect():
     sidecars = blocked("n2", ways=["out"])
-    assert sidecars.released() == {"n2"}
+    assert sidecars.released() == set()
+    assert sidecars.advice("n3", "n2").reasons == (
+        "New connections to the Raft port fail from n2 to n1 and n3. Open it, or a restarted server may not "
+        "rejoin.",
+    )
     assert sidecars.advice("n3", "n1").reasons == (
         CANT_CONNECT,
         "While n1 restarts, the cluster may lose its quorum.",
     )
-    assert sidecars.advice("n2", "n2").reasons == (
-        "This node can't connect to the Raft port of any other server. Ask the sidecar of another node.",
+    assert sidecars.advice("n2", "n2").reasons[-1] == (
+        "This node can't connect to the Raft port of any other server. Ask the sidecar of another node."
     )
 
 
