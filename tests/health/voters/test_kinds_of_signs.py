@@ -25,7 +25,7 @@ EXPECTED = {
 @pytest.mark.parametrize("system", ["consul", pytest.param("vault", marks=pytest.mark.slow)])
 @pytest.mark.parametrize("sign", MEANINGS)
 def test_the_tickets_and_the_restart_advice_follow_the_kind_of_failure(sign, system):
-    sidecars = Sidecars()
+    sidecars = Sidecars(writes=True)
     for node, story in sidecars.stories.items():
         story.sidecar = SidecarStatus(profile=profile_of(system), api_sign=sign if node == "n3" else None)
     found = sidecars.run(62)["n1"].agreed(), sidecars.advice("n1", "n2").safe

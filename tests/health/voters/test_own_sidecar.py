@@ -157,7 +157,7 @@ def busy(story, until, n3):
     raised = []
     while story.now < until:
         index = 100 + int(10 * story.now)
-        own = leading(last_log_index=index, commit_index=index)
+        own = leading(last_log_index=index, commit_index=index, applied_index=index)
         raised += story.run(
             story.now + 0.5, own, closed("n1"), closed("n2"), witness("n2", index, 0), *n3(index)
         )
