@@ -1,0 +1,1 @@
+"""Measures how long a rolling restart of real servers takes."""
