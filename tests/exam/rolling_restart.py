@@ -18,6 +18,7 @@ _LONGEST_WAIT = 120.0
 """Seconds without output, or without a yes, after which the examination ends the script."""
 _FUNCTIONS = """
 raft-exporter() {{ command {exporter} "$@"; }}
+sudo() {{ "$@"; }}
 ssh() {{ echo "ssh $*"; read -r; }}
 vault() {{ :; }}
 bao() {{ :; }}

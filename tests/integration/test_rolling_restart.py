@@ -60,7 +60,8 @@ def test_the_documented_loop_restarts_all_nodes(cluster, home):
         "PATH": f"{home.path}:{Path(sys.executable).parent}:{os.environ['PATH']}",
         "RAFT_EXPORTER_SAFE_TO_RESTART_URL": sidecar.url,
     }
-    subprocess.run(["sh", "-c", found.group(1)], env=environment, timeout=120, check=True)
+    script = f'sudo() {{ "$@"; }}\n{found.group(1)}'
+    subprocess.run(["sh", "-c", script], env=environment, timeout=120, check=True)
     commands = done.read_text().splitlines()
     checked, restarted = commands[: len(cluster.nodes)], commands[len(cluster.nodes) :]
     assert checked == [f"{each} sudo consul validate /etc/consul.d" for each in cluster.nodes]
