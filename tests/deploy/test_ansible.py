@@ -237,7 +237,8 @@ def test_a_rolling_restart_is_silent_and_takes_the_leader_last(systems, version,
         first, controller, cluster = machines[0], Controller(machines, tmp_path, version), clusters[-1]
         if len(clusters) > 1:
             put_nomads_leader_before_consuls(*clusters, first)
-        with monitoring(first, scrape_job(set_up(*machines))) as receiver, ThreadPoolExecutor() as pool:
+        job = scrape_job(set_up(*machines, write_probe=systems != ["vault"]))  # Vault stays idle
+        with monitoring(first, job) as receiver, ThreadPoolExecutor() as pool:
             require(
                 "all sidecars are scraped",
                 lambda: '"health":"up"' in first.run("curl -s localhost:9090/api/v1/targets"),
