@@ -98,12 +98,14 @@ class ForwardedRead:
     def send_if_due(self, api: Api, pace: Pace) -> None:
         """Send the read that tests the forwarding, if it is due and no earlier one is open.
 
-        After a failure, it is due more often for a while.
+        After a failure, it is due more often for a while. The same holds until the first answer, because
+        the next restart waits for the proof that a restarted standby serves requests.
         """
         is_open = self._sent is not None and not self._sent.done()
         usual = _REFUSED_PAUSE if self.is_refused else _READ_PAUSE
         pause = 1 if self._hangs else usual
-        if not is_open and pace.is_due(FORWARDING, pause, hurries=bool(self.failure)):
+        hurries = bool(self.failure) or (self.worked_at == NEVER and not self.is_refused)
+        if not is_open and pace.is_due(FORWARDING, pause, hurries=hurries):
             self._sent = start_once(PATIENT, self._read(api.patient(_READ_PATIENCE)))
 
     async def _read(self, api: Api) -> None:
