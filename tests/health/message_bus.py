@@ -56,7 +56,7 @@ class OnABus(Sidecars):
             yield from self._tick(node)
 
     def _tick(self, node):
-        log = {"last_log_index": self.logs[node], "commit_index": self.logs[node]}
+        log = dict.fromkeys(("last_log_index", "commit_index", "applied_index"), self.logs[node])
         if node == self.leader:
             yield status(Role.LEADER, node, None, **log)
             for peer in self.stories.keys() - {node}:

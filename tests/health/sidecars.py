@@ -62,6 +62,11 @@ class Sidecars:
             self[node].sidecar = replace(self[node].sidecar, **settings)
         return self
 
+    def without_proofs(self):
+        """Let the reports lack the voters' proofs, as those of 0.10.0 do."""
+        self.rewrite = lambda report: replace(report, assessment=replace(report.assessment, proofs=None))
+        return self.run(1)
+
     def block(self, node, result=refused, *, ways=("in", "out"), reports=False):
         """Put a firewall before the Raft port of a node, and with ``reports`` also before its sidecar."""
         for other in self.stories.keys() - {node}:

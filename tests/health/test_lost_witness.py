@@ -116,7 +116,7 @@ def test_no_loss_of_evidence_ends_a_problem_and_the_repair_does(seed):
         loss(sidecars, node, key, rng.randrange(2, 30), store=rng.random() < 0.5)
         assert_open(sidecars, key, rng.randrange(3, 15))
     assert repair(sidecars).run(50).statuses() == {"ok"}
-    assert sidecars.released() == sidecars.stories.keys()
+    assert sidecars.run(20).released() == sidecars.stories.keys()  # a page ends a minute after its problem
 
 
 def test_only_the_server_can_end_a_page_about_its_gossip():

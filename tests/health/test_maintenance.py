@@ -188,9 +188,9 @@ def test_a_non_voter_that_installs_a_snapshot_is_not_restarted():
 def test_without_reports_a_yes_names_the_link_that_it_can_not_see(writes, assuming):
     sidecars = without_reports(writes=writes)
     assert all(sidecars.advice(node, peer).safe for node in ALL for peer in ALL)
-    assert {node for node in ALL if sidecars.advice(node, node).unchecked} == assuming
+    assert {node for node in ALL if "each other" in sidecars.advice(node, node).unchecked} == assuming
     assert names_all(sidecars.advice("n1", "n1").unchecked, "n2", "n3")
-    assert not sidecars.advice("n2", "n1").unchecked
+    assert "each other" not in sidecars.advice("n2", "n1").unchecked
 
 
 def test_without_reports_the_oldest_maintenance_of_a_sidecar_begins_and_reserves_nothing():

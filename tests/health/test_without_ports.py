@@ -152,7 +152,7 @@ def test_each_restart_is_safe_and_that_of_the_leader_names_its_assumption():
         advice = {peer: cluster.advice(node, peer) for peer in cluster.stories}
         assert all(each.safe for each in advice.values())
         assert names_all(advice["n1"].unchecked, "no port", "n2 and n3")
-        assert not advice["n2"].unchecked
+        assert advice["n2"].unchecked == "This assumes that n1 and n3 can serve clients."
 
 
 @pytest.mark.parametrize("with_sidecar", [False, True])

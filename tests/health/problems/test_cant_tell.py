@@ -229,7 +229,7 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
     during(sidecars, case.repair, 25)
     assert sidecars.answers() == {("n1", True)}
     if sidecars.released() != set(ALL):
-        sidecars.run(AFTER_DROPOUT)  # the repaired voter must first keep up
+        sidecars.run(AFTER_DROPOUT + 15)  # the repaired voter must first keep up, and its page must end
     assert sidecars.released() == set(ALL)
 
 
