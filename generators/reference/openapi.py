@@ -310,6 +310,7 @@ def _schemas() -> _Json:
     named["ReportDocument"]["properties"]["overrides"] = overrides
     wanted = named["WantedOverride"]["properties"]
     wanted |= {"state": {"type": "string", "enum": list(FORCED)}, "reason": _TEXT, "author": _TEXT}
+    named["WantedAcceptance"]["properties"] |= {"reason": _TEXT, "author": _TEXT}
     return named
 
 
