@@ -28,7 +28,7 @@ EMPTY = SidecarStatus(profile=VAULT, node_failure="not_initialized", node_error=
 NO_INIT = "Do not initialize it if the cluster exists"
 AS_NEW = "has not joined", "vault operator raft join", NO_INIT
 VOLUME = "Check that the volume is mounted"
-WORDS = "but had data before", VOLUME, "Do not initialize it."
+WORDS = "but had data before", VOLUME, "Do not initialize it"
 
 
 def not_joined(peer):
@@ -70,7 +70,7 @@ def test_the_page_says_to_check_its_volume_before_joining_it(knows_its_id):
     page = page_of(sidecars.run(20)["n1"])
     assert names_all(f"{page.title} {page.step}", "n3 has no data", *WORDS)
     assert page.step.startswith(VOLUME)
-    assert "vault operator raft join" in page.step
+    assert "Only if the data is gone, let it join" in page.step
     assert "sealed" not in page.title
 
 

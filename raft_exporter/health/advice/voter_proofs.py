@@ -27,7 +27,8 @@ class Lack(Enum):
     """A proof that a voter should have, but lacks. The value says how to get it."""
 
     REPORT = (
-        "Nothing shows that {member} can carry the quorum, because no sidecar reports from there. Start it."
+        "Nothing shows that {member} can carry the quorum, because no sidecar reports from there. Start the "
+        "sidecar, or open its port."
     )
     WRITE = (
         "The cluster is idle, so nothing shows that {member} can still store a write. Write anything to the "
