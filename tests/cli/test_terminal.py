@@ -49,6 +49,8 @@ COMMANDS = {
 """The arguments of each command that shows texts of users."""
 OTHERS = {"check-config", "dashboards", "demo", "healthcheck", "rules", "run", "test-alert"}
 """The commands that only show their own texts."""
+OF_SYSTEMD = {"maintenance before-stop", "maintenance after-start"}
+"""Only a unit runs these. They show the answer with the code of ``maintenance start``."""
 
 
 class HostileSidecar(FakeSidecar):
@@ -108,7 +110,7 @@ def texts(value):
 
 
 def test_every_command_is_tested():
-    assert set(names(main)) == COMMANDS.keys() | OTHERS | {"setup"}
+    assert set(names(main)) == COMMANDS.keys() | OTHERS | OF_SYSTEMD | {"setup"}
 
 
 @pytest.mark.parametrize("name", COMMANDS)

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from unittest.mock import AsyncMock
 
 import pytest
 import schemathesis
@@ -21,6 +22,7 @@ from generators.reference.openapi import document, text
 from raft_exporter.config import Config, NodeConfig, ObserverConfig, PeerConfig, ProbeConfig, WebConfig
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sidecar import Sidecar
+from raft_exporter.sources.node_sources import NodeSources
 from tests.web.fake_sidecar import FakeSidecar
 
 MEMBERS = ("n1", "n2", "a/b")
@@ -41,8 +43,9 @@ OVERRIDE = "/api/v1/overrides/{peer}"
 
 
 @pytest.fixture
-async def url():
-    """The URL of a real sidecar that is ready, and connects to nothing."""
+async def url(monkeypatch):
+    """The URL of a real sidecar that is ready, and connects to nothing. It can renew a token."""
+    monkeypatch.setattr(NodeSources, "token_renewal", lambda _: AsyncMock())
     config = Config(
         node=NodeConfig(id="n1", heartbeat_timeout=0.1),
         peers=tuple(PeerConfig(peer, f"127.0.0.1:{port}") for port, peer in enumerate(MEMBERS, 1)),
