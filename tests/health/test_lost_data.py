@@ -6,6 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.checks import ending_word
 from tests.cluster.story import refused
 from tests.health.sidecars import Sidecars
 
@@ -194,6 +195,10 @@ def test_the_page_about_a_short_log_ends_after_half_an_hour_and_says_that_the_wr
     assert not cluster.run(15).paging()
     assert cluster.page().resolution == "The missing writes are still lost, unless you have restored them."
     assert cluster.run(70).losses_found() == 3
+
+
+def test_the_end_of_a_loss_is_not_called_solved():
+    assert (ending_word("data_lost"), ending_word("no_leader")) == ("ended", "solved")
 
 
 def test_the_page_about_a_foreign_leader_never_ends_by_itself():
