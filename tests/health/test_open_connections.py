@@ -65,6 +65,18 @@ def test_isolated_sidecars_page_as_early_as_for_dead_hosts_but_do_not_call_the_q
     assert page(sidecars.run(15), "n1").resolution == "Writes work. All voters work."
 
 
+@pytest.mark.parametrize("probes_lag", [0, 1.5])
+def test_the_first_commits_after_an_outage_are_not_taken_for_a_firewall(probes_lag):
+    sidecars = Busy().run(5)
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    sidecars.blocked = {("n1", "n2"): refused, ("n1", "n3"): refused}
+    sidecars.run(10).dead, sidecars.leader = set(), "n1"
+    for step in range(10):
+        sidecars.blocked = sidecars.blocked if step / 2 < probes_lag else {}
+        story = sidecars.run(0.5)["n1"]
+        assert not story.health.verdict(story.table, story.now).writes.inference.refutes_lost_quorum
+
+
 def test_the_commits_of_isolated_nodes_leave_no_gap_in_the_report():
     sidecars = firewalled(Busy()).run(20)
     record = sidecars["n1"].health.writes

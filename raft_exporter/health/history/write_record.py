@@ -18,7 +18,7 @@ from raft_exporter.health.history.outages import Outages
 from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.unproven_writes import UnprovenWrites
 from raft_exporter.health.history.write_periods import MAX_GAP, MAX_PERIODS, Measurement, WritePeriod
-from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.history.writes import RECENT_COMMIT, Inference, Writes
 from raft_exporter.health.inputs.write_probe import INTERVAL, SLOW_AFTER
 
 CALM: Final = 30.0
@@ -173,10 +173,8 @@ def _committing_period(before: Writes, writes: Writes) -> Measurement | None:
     if not writes.inference.refutes_lost_quorum or writes.probes.can_tell:
         return None
     end = writes.inference.committed_at
-    if not before.inference.has_recent_commit(end):  # the first commit after an outage
-        return Measurement(end, end, work=True)
     start = before.inference.committed_at if before.inference.refutes_lost_quorum else end - SLOW_AFTER
-    return Measurement(start, end, work=True)
+    return Measurement(max(start, end - RECENT_COMMIT), end, work=True)
 
 
 def _proof(writes: Writes) -> Measurement | None:
