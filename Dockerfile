@@ -1,5 +1,5 @@
 # docs/installation.md describes how to use another base image.
-ARG BASE=python:3.13-slim-trixie
+ARG BASE=python:3.15-slim-trixie
 
 FROM ${BASE} AS build
 

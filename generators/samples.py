@@ -3,8 +3,6 @@
 A page asks for the sample docs/samples/NAME.txt with the line ``<!-- sample: NAME -->`` above a code block.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Prints the values for kube-prometheus-stack: its defaults, and the example for Alertmanager."""
 
-from __future__ import annotations
-
 import sys
 import textwrap
 from typing import Any, Final

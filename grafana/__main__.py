@@ -1,7 +1,5 @@
 """``python -m grafana``: write the dashboards to ``grafana/dashboards``."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Final
 

@@ -3,8 +3,6 @@
 Each moment comes from the write probe if it can tell, and otherwise from the health checks.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from grafana_foundation_sdk.builders.table import Panel as Table

@@ -1,7 +1,5 @@
 """Raft / Cluster: what is wrong with one cluster, and whether it accepts writes."""
 
-from __future__ import annotations
-
 from grafana_foundation_sdk.builders.dashboard import AnnotationQuery, Dashboard
 
 from grafana import availability, latency, members, palette, panels, promql, states, variables

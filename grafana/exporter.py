@@ -1,7 +1,5 @@
 """Raft / Exporter: whether the sidecars answer, their sources and their performance."""
 
-from __future__ import annotations
-
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
 from grafana import panels, promql, states, tables

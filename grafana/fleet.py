@@ -1,7 +1,5 @@
 """Raft / Fleet: blocked writes and problems of all clusters. It stays readable with a thousand clusters."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard

@@ -1,7 +1,5 @@
 """Disks, and the latency and failures of writes, heartbeats and probes. Part of Raft / Cluster."""
 
-from __future__ import annotations
-
 from grafana import panels
 from grafana.panels import Built, Size, Words
 from grafana.promql import RATE_INTERVAL, each_member, each_node, member, observed, of, where

@@ -1,7 +1,5 @@
 """The parts that all dashboards share: variables, links and collapsed rows."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from grafana_foundation_sdk.builders.dashboard import Dashboard, DashboardLink, Row

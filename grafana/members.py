@@ -1,7 +1,5 @@
 """The state of each member, and which sidecars report it. Part of Raft / Cluster."""
 
-from __future__ import annotations
-
 from grafana import panels, promql, states, tables
 from grafana.panels import Built, Size, Words
 from grafana.promql import copied, informed, label, member, of, of_own_member, where

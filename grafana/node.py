@@ -1,7 +1,5 @@
 """Raft / Node: state, role, log and main loop of single nodes, as their own sidecars report them."""
 
-from __future__ import annotations
-
 from grafana_foundation_sdk.builders.dashboard import Dashboard
 
 from grafana import palette, panels, promql, states, tables

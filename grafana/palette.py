@@ -6,8 +6,6 @@ tests/grafana/test_colours.py checks that they differ enough under simulated pro
 Panels always show the state as text or in a legend, too.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.health.alerts.effect import Effect

@@ -3,10 +3,8 @@
 Grafana 9.4 can read all of them (:mod:`grafana.release_9_4`).
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
-from typing import Final, NamedTuple, TypeAlias, TypeVar
+from typing import Final, NamedTuple, TypeAlias
 
 from grafana_foundation_sdk.builders import (
     barchart,
@@ -78,24 +76,18 @@ class Size(NamedTuple):
     height: int
 
 
-_Kind = TypeVar(
-    "_Kind",
-    stat.Panel,
-    timeseries.Panel,
-    statushistory.Panel,
-    statetimeline.Panel,
-    heatmap.Panel,
-    barchart.Panel,
-    table.Panel,
-    text.Panel,
-)
-
-
-_OfStates = TypeVar("_OfStates", statushistory.Panel, statetimeline.Panel)
-_OverTime = TypeVar("_OverTime", timeseries.Panel, statushistory.Panel, statetimeline.Panel)
-
-
-def begun(panel: _Kind, words: Words, size: Size, unit: str) -> _Kind:
+def begun[
+    Kind: (
+        stat.Panel,
+        timeseries.Panel,
+        statushistory.Panel,
+        statetimeline.Panel,
+        heatmap.Panel,
+        barchart.Panel,
+        table.Panel,
+        text.Panel,
+    )
+](panel: Kind, words: Words, size: Size, unit: str) -> Kind:
     """Set the properties that all panels have."""
     panel.title(words.title).description(words.description).no_value(words.no_data)
     return panel.span(size.width).height(size.height).datasource(DATASOURCE).unit(unit)
@@ -114,7 +106,9 @@ def _over_time(expression: str, ref: str, legend: str) -> Dataquery:
     return _query(expression, ref, legend).range()
 
 
-def _with_queries(panel: _OverTime, queries: Sequence[tuple[str, str]]) -> _OverTime:
+def _with_queries[OverTime: (timeseries.Panel, statushistory.Panel, statetimeline.Panel)](
+    panel: OverTime, queries: Sequence[tuple[str, str]]
+) -> OverTime:
     """Add range queries, each an expression with its legend."""
     for place, (expression, legend) in enumerate(queries):
         panel.with_target(_over_time(expression, letter(place), legend))
@@ -261,13 +255,13 @@ def timeline(
     return panel.max_data_points(2 * SAMPLES).merge_values(True).show_value(VisibilityMode.AUTO)
 
 
-def _states(
-    panel: _OfStates,
+def _states[OfStates: (statushistory.Panel, statetimeline.Panel)](
+    panel: OfStates,
     words: Words,
     size: Size,
     queries: Sequence[tuple[str, str]],
     mappings: list[ValueMapping],
-) -> _OfStates:
+) -> OfStates:
     """Set the properties that both types of state panels have."""
     begun(panel, words, size, "none").mappings(mappings).thresholds(neutral())
     # With the colour mode "thresholds", merged values show the range of a threshold instead of their text.

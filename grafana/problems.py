@@ -3,8 +3,6 @@
 The sidecars export the problems with their texts. Each query returns whole rows, and Grafana merges them.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from grafana_foundation_sdk.builders import table

@@ -4,8 +4,6 @@ The sidecars agree on a verdict, and the queries only select it. No query may
 have more than 1,500 characters, which is room for about eight selectors.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -5,8 +5,6 @@ The SDK targets a later version and adds fields that 9.4 does not know. Schema v
 solid tiles and a tile's name above its value need a later version.
 """
 
-from __future__ import annotations
-
 import json
 import re
 from typing import Any, Final

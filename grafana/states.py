@@ -1,7 +1,5 @@
 """Numbers for states and roles, because panels over time need numbers, and their value mappings."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

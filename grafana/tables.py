@@ -1,7 +1,5 @@
 """Table panels: one column per query, or a matrix of two labels. They show the current values."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 from types import MappingProxyType
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The variables of the dashboards. The data source is a variable too."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

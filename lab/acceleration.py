@@ -1,7 +1,5 @@
 """The shipped rules and Alertmanager configuration with shorter durations."""
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The alerts that Alertmanager sent about one cluster."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from itertools import groupby

@@ -1,7 +1,5 @@
 """The certificate authority of a secured cluster, and the files that it issues."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 

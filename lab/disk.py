@@ -1,7 +1,5 @@
 """File systems that can hang or be full, for the data and the audit logs of servers."""
 
-from __future__ import annotations
-
 import errno
 import os
 import subprocess

@@ -1,7 +1,5 @@
 """What Getting started tells a new user to load into Prometheus."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final, NamedTuple

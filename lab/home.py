@@ -1,11 +1,9 @@
 """The directory and the processes of a test."""
 
-from __future__ import annotations
-
 import re
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Final, Protocol, TypeVar
+from typing import Final, Protocol
 
 from lab.raftnodes.cluster import Cluster, Settings
 
@@ -20,9 +18,6 @@ class Stoppable(Protocol):
     def stop(self) -> object: ...
 
 
-_P = TypeVar("_P", bound=Stoppable)
-
-
 class Home:
     """A directory, and processes that are stopped at the end, in reverse order.
 
@@ -33,7 +28,7 @@ class Home:
         self.path = path
         self._stack = ExitStack()
 
-    def run(self, processes: _P) -> _P:
+    def run[P: Stoppable](self, processes: P) -> P:
         """Start a process, or a group such as a cluster."""
         self._stack.callback(processes.stop)
         processes.start()

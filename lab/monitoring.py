@@ -1,7 +1,5 @@
 """Prometheus and Alertmanager on loopback, with queries, and the receiver of their notifications."""
 
-from __future__ import annotations
-
 import contextlib
 import socket
 from collections.abc import Callable, Iterator, Mapping, Sequence

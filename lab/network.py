@@ -1,7 +1,5 @@
 """Simulated hosts: network namespaces without access to this machine's network, or loopback addresses."""
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 import os
@@ -9,7 +7,7 @@ import subprocess
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
-from typing import BinaryIO, Final, ParamSpec, Self, TypeVar
+from typing import BinaryIO, Final, Self
 
 from lab.programs import MissingError, find
 from raft_exporter.demo.ports import free_ports
@@ -20,8 +18,6 @@ SUBNET: Final = "198.18.0"
 
 _HOSTS_MAC: Final = "02:00:00:00:00"
 """The start of the MAC address of each host. The last byte is its number."""
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 _CLONE_NEWNET: Final = 0x40000000
 _NUMBERS: Final = itertools.count(1)
 _OUTSIDE: Final = 253
@@ -59,7 +55,7 @@ class NamespaceThread:
     def __init__(self, namespace: str) -> None:
         self._thread = ThreadPoolExecutor(1, initializer=enter, initargs=(namespace,))
 
-    def run(self, call: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    def run[**P, T](self, call: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in the namespace, and return its result."""
         return self._thread.submit(call, *args, **kwargs).result()
 

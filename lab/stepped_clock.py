@@ -4,8 +4,6 @@ FILE contains the difference from the clock of the machine, which does not chang
 help: it has its own monotonic clock, but no wall clock.
 """
 
-from __future__ import annotations
-
 import mmap
 import struct
 import sys

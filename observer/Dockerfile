@@ -1,5 +1,5 @@
 # The example service cmd/raftnode, for deploy/compose. Build it with `docker build observer`.
-FROM golang:1.24-bookworm AS build
+FROM golang:1.27-trixie AS build
 
 WORKDIR /src
 COPY go.mod ./

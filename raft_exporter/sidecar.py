@@ -5,8 +5,6 @@ the health checks. The HTTP server, the direct alerts and the database read the 
 creates the one :class:`Sidecar` of a process.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os

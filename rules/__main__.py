@@ -1,7 +1,5 @@
 """``python -m rules``: write the generated part of the alerts."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """The alert of each health check, for the generated part of raft.alerts.yml."""
 
-from __future__ import annotations
-
 import textwrap
 from typing import Final
 

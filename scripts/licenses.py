@@ -3,8 +3,6 @@
 Run it with the Python of the conda environment: licenses.py PYINSTALLER_WORK_DIRECTORY BUNDLE TARGET
 """
 
-from __future__ import annotations
-
 import ast
 import json
 import re

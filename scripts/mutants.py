@@ -3,8 +3,6 @@
 ``make mutants`` calls this script. See "Mutation testing" in docs/development/measurements.md.
 """
 
-from __future__ import annotations
-
 import argparse
 import difflib
 import json

@@ -3,8 +3,6 @@
 ``make test-PART`` runs one part. tests/parts.py assigns each test to its part.
 """
 
-from __future__ import annotations
-
 import argparse
 import json
 import os
@@ -18,7 +16,7 @@ from typing import Final
 TIERS: Final = {
     "nightly": ("lab", "exam"),
     "release": (
-        *("python", "packages", "image", "charts", "slow-engine", "other", "alone", "year", "chaos"),
+        *("packages", "image", "charts", "slow-engine", "other", "alone", "year", "chaos"),
         *("vault", "openbao", "nomad", "consul", "rqlite"),
     ),
 }
@@ -42,7 +40,7 @@ def result_of(part: str, commit: str | None) -> tuple[str, int]:
     """Return the last result of a part on a commit, and the seconds that it took."""
     try:
         record = json.loads(_file_of(part, commit).read_text())
-    except (FileNotFoundError, ValueError):
+    except FileNotFoundError, ValueError:
         return "not run", 0
     return record["result"], record["seconds"]
 

@@ -1,5 +1,3 @@
-from __future__ import annotations
-
 import gc
 from collections.abc import Generator, Iterator
 from contextlib import closing
@@ -117,7 +115,7 @@ def pytest_runtest_protocol(item: pytest.Item) -> Generator[None, object, object
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_runtest_setup() -> Generator[None, None, None]:
+def pytest_runtest_setup() -> Generator[None]:
     """Skip a test if the machine lacks something that it needs. In CI, let it fail."""
     try:
         return (yield)

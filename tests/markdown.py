@@ -1,7 +1,5 @@
 """Reads the anchors of a page of the docs."""
 
-from __future__ import annotations
-
 import re
 from functools import cache
 from pathlib import Path

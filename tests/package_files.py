@@ -1,7 +1,5 @@
 """The source files of the package."""
 
-from __future__ import annotations
-
 from functools import cache
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """A whole sidecar in the process of the test, with fake Raft ports and a fake observer."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import AsyncIterator

@@ -1,7 +1,5 @@
 """TCP servers for tests. They close all connections at the end."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading

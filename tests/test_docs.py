@@ -1,7 +1,5 @@
 """The documentation: its links, commands, flags, keys, metrics and examples are correct."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex

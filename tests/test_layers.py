@@ -1,7 +1,5 @@
 """The layout of the package (CONTRIBUTING.md): data flows in one direction, and so do imports."""
 
-from __future__ import annotations
-
 import ast
 import re
 import sys

@@ -1,7 +1,5 @@
 """Tests of the whole sidecar with fake Raft ports and a fake observer."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import socket

@@ -14,7 +14,7 @@ from scripts.tiers import TIERS
 from tests.parts import ALL_TESTS
 
 ROOT = Path(__file__).parents[1]
-REPEATS = {"python", "slow-engine"}
+REPEATS = {"slow-engine"}
 """These parts run the tests of others again, in another environment."""
 
 

@@ -43,7 +43,7 @@ jobs:
           echo "IMAGE_ARCHIVE=$PWD/dist/images/$name.tar" >>"$GITHUB_ENV"
       - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - run: sudo -E env PATH="$PATH" make test-packages test-image
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
@@ -66,7 +66,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
-          python-version: "3.11"
+          python-version: "3.15"
       - name: Compare the tag with the versions in the source
         run: |
           version=${GITHUB_REF_NAME#v}

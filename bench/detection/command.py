@@ -4,8 +4,6 @@ The benchmark runs real nodes and sidecars on loopback with a HeartbeatTimeout o
 same faults at the same time.
 """
 
-from __future__ import annotations
-
 import random
 import signal
 import sys

@@ -1,7 +1,5 @@
 """The faults of bench.detection on real nodes, and what a detector should report about each."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager

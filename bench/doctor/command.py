@@ -1,7 +1,5 @@
 """Run doctor on a host with systemd, before and after a unit has flooded the journal. It needs root."""
 
-from __future__ import annotations
-
 import os
 import shlex
 import tempfile

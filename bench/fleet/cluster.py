@@ -1,7 +1,5 @@
 """A simulated cluster of five nodes whose sidecars export real metrics."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Iterator

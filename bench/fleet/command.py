@@ -7,8 +7,6 @@ a day of the metrics that a rule reads over an hour or more, and with 75 minutes
 --no-panels, these need only 15 minutes.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import tempfile

@@ -1,7 +1,5 @@
 """The queries of the dashboard Raft / Fleet, as Grafana sends them for the last hour."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Final, NamedTuple

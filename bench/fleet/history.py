@@ -3,8 +3,6 @@
 The samples arrive by remote write, so Prometheus stores them as if it had scraped them.
 """
 
-from __future__ import annotations
-
 import re
 import struct
 import time

@@ -1,7 +1,5 @@
 """Reads how long a Prometheus evaluates its rules, how many series it has, and how much memory it uses."""
 
-from __future__ import annotations
-
 import asyncio
 import io
 import statistics
@@ -95,7 +93,7 @@ class Prometheus:
                 f"{self._url}/api/v1/query", params={"query": f"count({selector})"}
             ) as answer:
                 found = (await answer.json())["data"]["result"]
-        except (aiohttp.ClientError, TimeoutError, KeyError, ValueError):
+        except aiohttp.ClientError, TimeoutError, KeyError, ValueError:
             return 0
         return int(found[0]["value"][1]) if found else 0
 

@@ -1,7 +1,5 @@
 """A server that returns the metrics of all simulated sidecars, and the configuration of Prometheus for it."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import gzip

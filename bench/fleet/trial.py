@@ -1,7 +1,5 @@
 """Measures the files of one guide in a Prometheus of their own."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

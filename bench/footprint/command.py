@@ -8,8 +8,6 @@ on loopback.
 With --server, it measures instead what the sidecars cost real servers with TLS and ACLs. This needs root.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import statistics

@@ -3,8 +3,6 @@
 One real sidecar is part of this cluster. It probes all members and exchanges reports with the others.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import json

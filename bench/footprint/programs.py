@@ -1,7 +1,5 @@
 """The programs that bench.footprint measures: sidecars of two versions, and two exporters written in Go."""
 
-from __future__ import annotations
-
 import asyncio
 import compileall
 import contextlib

@@ -3,8 +3,6 @@
 One cluster is measured alone, with its sidecars, and with a scrape of each server's own metrics every 15 s.
 """
 
-from __future__ import annotations
-
 import math
 import os
 import random

@@ -1,7 +1,5 @@
 """Measure the commits of one cluster in short turns, with and without the observer."""
 
-from __future__ import annotations
-
 import math
 import statistics
 import subprocess

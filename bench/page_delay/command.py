@@ -5,8 +5,6 @@ same moment. Prometheus has the job and the rules of that version's guide. The s
 Alertmanager directly.
 """
 
-from __future__ import annotations
-
 import statistics
 import tempfile
 import time

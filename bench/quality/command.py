@@ -1,7 +1,5 @@
 """Measure speed and mistakes of the failure detector in a simulation (docs/development/measurements.md)."""
 
-from __future__ import annotations
-
 import math
 from collections.abc import Mapping
 from typing import Final

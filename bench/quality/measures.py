@@ -4,8 +4,6 @@ Only the states online and offline count. :meth:`World.offline` has the truth. R
 count while the observer does not run.
 """
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left
 from collections.abc import Callable, Sequence

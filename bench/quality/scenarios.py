@@ -4,8 +4,6 @@ In one simulation, each node fails at most once (except in the crash loop), so t
 affect the next fault. More samples need more simulations.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable, Iterator
 from typing import Final

@@ -1,7 +1,5 @@
 """Measures how fast the sidecars report the states isolated, asymmetric and stalled."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from bench.shared.simulator.sidecars import StateHistory

@@ -4,8 +4,6 @@ The sidecars of both versions watch the same three secured servers, one version 
 the servers twice in a row: first in an idle cluster, and then while a client writes through each server.
 """
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import tempfile

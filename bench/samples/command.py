@@ -3,8 +3,6 @@
 Each version of the sidecar has the scrape job of its guide. The servers are idle, and are scraped every 15 s.
 """
 
-from __future__ import annotations
-
 import sys
 import tempfile
 import time

@@ -1,7 +1,5 @@
 """Causes faults on a secured cluster of three, and measures when most sidecars report each. It needs root."""
 
-from __future__ import annotations
-
 import tempfile
 import time
 from collections.abc import Callable

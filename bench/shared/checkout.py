@@ -1,7 +1,5 @@
 """The checkout of the repository, and the files of its other commits."""
 
-from __future__ import annotations
-
 import compileall
 import subprocess
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 All times are Unix times. All processes run on the same host, so they have the same clock.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import re

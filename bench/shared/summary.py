@@ -1,7 +1,5 @@
 """The output of the benchmarks: percentiles, tables, and one line of JSON."""
 
-from __future__ import annotations
-
 import math
 import statistics
 from collections.abc import Iterable, Mapping, Sequence

@@ -1,7 +1,5 @@
 """Reads the CPU time and the memory of a process."""
 
-from __future__ import annotations
-
 import time
 from pathlib import Path
 from typing import NamedTuple

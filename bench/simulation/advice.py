@@ -1,7 +1,5 @@
 """Judges the answers of all sidecars by what the simulated cluster really did."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cache

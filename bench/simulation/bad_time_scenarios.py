@@ -3,8 +3,6 @@
 They are a family of their own, so that a seed without that option always stands for the same faults.
 """
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator
 from typing import Final

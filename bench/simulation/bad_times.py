@@ -1,7 +1,5 @@
 """Applies the rules of ``lab.judges.bad_time`` to a simulation, and the same rules to the sidecars' views."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

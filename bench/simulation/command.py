@@ -1,7 +1,5 @@
 """Simulate clusters with random faults, and check invariants (docs/development/measurements.md)."""
 
-from __future__ import annotations
-
 import itertools
 import time
 from collections import Counter

@@ -1,7 +1,5 @@
 """Scenarios in which indexes fall or disagree, although no committed entry is lost."""
 
-from __future__ import annotations
-
 import random
 from typing import Final
 

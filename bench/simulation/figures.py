@@ -3,8 +3,6 @@
 ``lab.judges.durations`` has the rules. ``pager.py`` applies them to the resolved messages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from statistics import median
 

@@ -1,7 +1,5 @@
 """The families ``in-turn`` and ``worsening``: one incident whose cause moves, or that gets worse."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Forbids the page about lost data, unless the simulated cluster has lost a committed entry."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from bench.shared.simulator.invariants import Invariant, Violation

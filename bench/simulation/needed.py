@@ -1,7 +1,5 @@
 """Judges each notification of a simulation by the rules of the examination."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations

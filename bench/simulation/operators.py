@@ -1,7 +1,5 @@
 """Sidecars with their health checks, and an operator on each host who asks them twice per second."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, cast

@@ -1,7 +1,5 @@
 """Compares what the pager has heard with what the simulated cluster did."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Random combinations of faults. The seed determines all of them."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterable, Iterator, Sequence
 from enum import StrEnum

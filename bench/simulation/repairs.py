@@ -1,7 +1,5 @@
 """Holds each claim of a repair, and the end of each ticket, against the simulated faults."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The periods of blocked writes that ``report`` would show. Only this module knows how sidecars keep them."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from bench.shared.simulator.spans import Span

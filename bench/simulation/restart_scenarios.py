@@ -1,7 +1,5 @@
 """The family ``restarts``: a rolling restart beside a fault that shows no bad sign."""
 
-from __future__ import annotations
-
 import random
 from typing import Final
 

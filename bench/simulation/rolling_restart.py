@@ -4,8 +4,6 @@ A world knows all its faults in advance. So after each step of the operator, the
 that step as one more fault. The seed makes everything before the step happen again.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import ceil, inf
 from typing import Final

@@ -1,7 +1,5 @@
 """The scenario of a seed: its faults, and in most runs the settings of a new user."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The faults of a simulated cluster over time, and for how long they excuse a report after their end."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable, Iterable
 from functools import cache

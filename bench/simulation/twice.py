@@ -4,8 +4,6 @@ Raft does exactly the same both times, so the same nodes lead. Only the packets 
 differ. ``lab.judges.repetition`` compares the two plays.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import ceil
 from typing import Final

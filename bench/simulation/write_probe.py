@@ -3,8 +3,6 @@
 The timing is that of ``raft_exporter/sources/node_api/write_probe.py``.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from bench.shared.simulator.raft import STEP, History

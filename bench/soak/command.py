@@ -3,8 +3,6 @@
 The sidecars start with a full event log, as after months, and then run without a restart.
 """
 
-from __future__ import annotations
-
 import itertools
 import sys
 import tempfile

@@ -4,8 +4,6 @@ The sidecars of the last release, and two sets of this version, watch the same t
 So a busy machine affects them alike. Each set has its own port and its own token.
 """
 
-from __future__ import annotations
-
 import json
 import sys
 import tempfile

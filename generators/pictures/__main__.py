@@ -1,7 +1,5 @@
 """Renew the pictures and the command samples of the manual from a real incident (root, 15 minutes)."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterable

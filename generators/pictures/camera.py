@@ -1,7 +1,5 @@
 """Takes screenshots with Chromium, in light and dark mode."""
 
-from __future__ import annotations
-
 import contextlib
 from collections.abc import Callable, Iterator
 from pathlib import Path

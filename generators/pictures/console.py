@@ -1,7 +1,5 @@
 """Types commands on a host, and keeps what the terminal shows as the samples of the manual."""
 
-from __future__ import annotations
-
 import os
 import pty
 import re

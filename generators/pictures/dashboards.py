@@ -1,7 +1,5 @@
 """Takes pictures of the top of each dashboard, as it looked at a moment of the incident."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 from typing import Final, NamedTuple

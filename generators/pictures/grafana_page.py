@@ -1,7 +1,5 @@
 """The HTML page that starts the front end of Grafana 12.2, for a viewer with one Prometheus data source."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Answers the queries of Grafana's front end from Prometheus, in the format of Grafana's server."""
 
-from __future__ import annotations
-
 import math
 import re
 from typing import Any, Final

@@ -3,8 +3,6 @@
 Panels, widths and colours are real. Provisioning and permissions are not.
 """
 
-from __future__ import annotations
-
 import json
 import mimetypes
 import re

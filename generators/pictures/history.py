@@ -1,7 +1,5 @@
 """Reads the course of the incident from Prometheus, for the picture of its timeline."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

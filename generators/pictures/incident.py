@@ -1,7 +1,5 @@
 """The data of an incident: the series of Prometheus and the notifications of Alertmanager."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, Literal

@@ -1,7 +1,5 @@
 """Runs the incident of docs/incident.md: n3's server dies, n2 loses power, and the operator repairs both."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

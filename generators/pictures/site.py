@@ -1,7 +1,5 @@
 """The installation that the manual shows: a secured Vault on n1 to n3, set up as in Getting started."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Draws an incident as a timeline: changes, states, alerts and notifications."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from html import escape
 from typing import Final

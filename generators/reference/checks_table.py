@@ -1,7 +1,5 @@
 """Writes the table of checks and systems into docs/systems.md."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 from typing import Final

@@ -1,7 +1,5 @@
 """Generates docs/cli.md from the commands and their options."""
 
-from __future__ import annotations
-
 import sys
 import textwrap
 from collections import Counter

@@ -1,7 +1,5 @@
 """Generates docs/configuration.md from the configuration schema."""
 
-from __future__ import annotations
-
 import re
 import sys
 import typing

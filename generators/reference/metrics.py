@@ -1,7 +1,5 @@
 """Writes docs/metrics.md, or with --for-rules docs/development/rule-metrics.md."""
 
-from __future__ import annotations
-
 import sys
 from collections.abc import Iterable, Iterator
 from typing import Final

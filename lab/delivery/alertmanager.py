@@ -1,7 +1,5 @@
 """A model of Alertmanager with the shipped routes and inhibit rules."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache

@@ -1,7 +1,5 @@
 """What leaves a sidecar: its series, and its direct alerts."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from dataclasses import dataclass, field
 from datetime import datetime

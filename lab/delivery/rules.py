@@ -1,7 +1,5 @@
 """A model of Prometheus with the rules of the health checks. tests/rules compares it with promtool."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from dataclasses import dataclass
 from math import inf

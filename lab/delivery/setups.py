@@ -1,7 +1,5 @@
 """The set-ups that users have, and what each one delivers."""
 
-from __future__ import annotations
-
 import random
 from collections import defaultdict
 from itertools import product

@@ -4,8 +4,6 @@ A bad time is one in which writes are slow or blocked. The rules are pure functi
 which are sorted and do not overlap, and of the messages at the receiver. Times are in seconds.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

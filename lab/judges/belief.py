@@ -3,8 +3,6 @@
 Alertmanager sends a text once. So these rules read the messages in order, and keep what the person believes.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from enum import IntEnum

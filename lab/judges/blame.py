@@ -3,8 +3,6 @@
 A person who is sent to a healthy server loses time, and may restart it.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass

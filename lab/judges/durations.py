@@ -4,8 +4,6 @@ The rules are pure functions of the true outages, which are sorted and do not ov
 A figure may be wrong by 10 s, or by a tenth if that is more.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from math import inf

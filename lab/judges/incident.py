@@ -3,8 +3,6 @@
 These rules read the pages at the receiver, and compare them with the times in which writes failed.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from enum import IntEnum
 from itertools import pairwise

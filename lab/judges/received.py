@@ -1,7 +1,5 @@
 """Turns the notifications of a real Alertmanager into what the judges read."""
 
-from __future__ import annotations
-
 from lab.judges.belief import Heard
 from raft_exporter.demo.receiver import Notification
 

@@ -4,8 +4,6 @@ A difference means that a sidecar has remembered something of the first incident
 never resets. The rule needs no truth: the first play is the expectation for the second one.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
@@ -42,7 +40,7 @@ def differences(first: Play, second: Play) -> Iterator[str]:
     before, after = _news(first), _news(second)
     for subject in sorted(before.keys() | after.keys()):
         one, other = before[subject], after[subject]
-        if len(one) != len(other) or not all(map(_is_same, one, other)):
+        if len(one) != len(other) or not all(map(_is_same, one, other, strict=True)):
             yield f"{subject}: first {_listed(one)}, then {_listed(other)}"
     for name in sorted(first.figures.keys() & second.figures.keys()):
         was, now = first.figures[name], second.figures[name]

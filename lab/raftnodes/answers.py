@@ -1,7 +1,5 @@
 """Reads the answers of a running sidecar or raftnode."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import requests

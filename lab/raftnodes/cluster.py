@@ -1,7 +1,5 @@
 """A cluster of raftnodes on loopback, of any size and with any settings."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, Final

@@ -4,8 +4,6 @@ The tests of real clusters, the campaign and the simulation all use :func:`true_
 how soon a real sidecar must report it, and what it can't know. Times are for a HeartbeatTimeout of 1 s.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The kinds of faults, and the schedule of a campaign that a seed defines."""
 
-from __future__ import annotations
-
 import random
 from enum import StrEnum
 from typing import Final

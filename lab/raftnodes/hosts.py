@@ -1,7 +1,5 @@
 """A simulated host: a raftnode and its sidecar in a network namespace, and the faults that it can have."""
 
-from __future__ import annotations
-
 import errno
 import subprocess
 from collections.abc import Callable

@@ -1,14 +1,12 @@
 """Five nodes in network namespaces, and a sixth namespace whose Prometheus always reaches all of them."""
 
-from __future__ import annotations
-
 import socket
 import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
-from typing import Final, ParamSpec, TypeVar
+from typing import Final
 
 from lab.alert_log import AlertLog
 from lab.monitoring import Alerting, Monitoring
@@ -28,8 +26,6 @@ _MONITORING_HOST: Final = len(NODES) + 1
 _LOSS: Final = 0.2
 _DELAY: Final = 0.1
 _SPEED: Final = 15.0
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
 
 
 class NamespaceCluster(RaftCluster[DemoNode]):
@@ -135,7 +131,7 @@ class NamespaceCluster(RaftCluster[DemoNode]):
         until("Prometheus answers", lambda: self.on_monitoring_host(monitoring.ready), PATIENCE)
         return monitoring
 
-    def on_monitoring_host(self, call: Callable[_P, _T], *args: _P.args, **kwargs: _P.kwargs) -> _T:
+    def on_monitoring_host[**P, T](self, call: Callable[P, T], *args: P.args, **kwargs: P.kwargs) -> T:
         """Call a function in the network namespace of Prometheus."""
         return self._namespace.run(call, *args, **kwargs)
 

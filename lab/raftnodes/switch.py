@@ -7,8 +7,6 @@ every kernel has netem, and netem can't drop frames in only one direction.
 The switch can also answer like a firewall that rejects a TCP port of a host.
 """
 
-from __future__ import annotations
-
 import heapq
 import itertools
 import json

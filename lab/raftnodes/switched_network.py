@@ -1,7 +1,5 @@
 """Simulated hosts on the ``switch``, which can also delay frames, and drop a share of them by a seed."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections.abc import Collection, Iterable, Mapping

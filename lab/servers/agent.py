@@ -1,7 +1,5 @@
 """The common parts of Consul and Nomad servers."""
 
-from __future__ import annotations
-
 import base64
 import json
 import uuid

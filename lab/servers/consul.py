@@ -1,7 +1,5 @@
 """Consul servers."""
 
-from __future__ import annotations
-
 import base64
 import json
 import re

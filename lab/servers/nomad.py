@@ -1,7 +1,5 @@
 """Nomad servers."""
 
-from __future__ import annotations
-
 import os
 import signal
 from typing import Any, ClassVar

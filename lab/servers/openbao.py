@@ -1,7 +1,5 @@
 """OpenBao and Vault servers."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from typing import Any, ClassVar, Final, Self

@@ -1,7 +1,5 @@
 """The base class of the servers of all systems."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal

@@ -5,8 +5,6 @@ environment variable, ``RAFT_EXPORTER_<COMMAND>_<OPTION>``; spaces separate mult
 read from environment variables and files.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from importlib import import_module
 from typing import Final

@@ -1,7 +1,5 @@
 """The command ``accept-loss``."""
 
-from __future__ import annotations
-
 import time
 from typing import Final
 

@@ -4,8 +4,6 @@ The command ``bundle`` writes the file for a support ticket or a post-mortem. ``
 it. The file has one folder for each sidecar.
 """
 
-from __future__ import annotations
-
 import codecs
 import io
 import lzma
@@ -14,15 +12,13 @@ import zlib
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path, PurePosixPath
-from typing import BinaryIO, Final, NamedTuple, TypeVar
+from typing import BinaryIO, Final, NamedTuple
 
 import msgspec
 from msgspec import Struct
 
 from raft_exporter.runtime.errors import StoreError, system_reason
 from raft_exporter.runtime.text import one_line
-
-_T = TypeVar("_T")
 
 CLUSTER: Final = "cluster.json"
 EVENTS: Final = "events.json"
@@ -72,7 +68,7 @@ class File(NamedTuple):
     content: bytes
     changed_at: float
 
-    def decoded(self, kind: type[_T], source: object) -> _T:
+    def decoded[T](self, kind: type[T], source: object) -> T:
         """Return the decoded content of a JSON file. If it is invalid, StoreError names ``source``."""
         try:
             return msgspec.json.decode(self.content.removeprefix(codecs.BOM_UTF8), type=kind)

@@ -1,11 +1,8 @@
 """The command ``check-config``."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import TypeVar
 
 import click
 from msgspec import Struct
@@ -25,7 +22,6 @@ from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.tls import tls_context
 from raft_exporter.web.access import token_from
 
-_S = TypeVar("_S", bound=Struct)
 _MAX_MEMBERS = 256
 """The supported number of ``peers``. More cause a warning."""
 
@@ -53,7 +49,7 @@ def _warn(text: str) -> None:
     click.echo(f"warning: {text}", err=True)
 
 
-def _on_this_host(section: _S, place: str) -> _S:
+def _on_this_host[S: Struct](section: S, place: str) -> S:
     """Return a copy of a configuration section without the file settings that this host can't check.
 
     A file can't be checked if its folder does not exist here. The function unsets each such setting, and

@@ -1,7 +1,5 @@
 """The command ``doctor``."""
 
-from __future__ import annotations
-
 import socket
 import sys
 from collections.abc import Iterator, Sequence

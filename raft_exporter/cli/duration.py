@@ -1,7 +1,5 @@
 """The type of options that take a duration."""
 
-from __future__ import annotations
-
 from math import inf
 from typing import Any
 

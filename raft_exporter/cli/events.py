@@ -1,7 +1,5 @@
 """The command ``events``."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import time

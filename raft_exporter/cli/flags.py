@@ -1,7 +1,5 @@
 """The flags of ``raft-exporter run`` that override keys of the configuration file."""
 
-from __future__ import annotations
-
 import difflib
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping

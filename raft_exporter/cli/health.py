@@ -1,7 +1,5 @@
 """The command ``health``."""
 
-from __future__ import annotations
-
 import sys
 import time
 from functools import partial

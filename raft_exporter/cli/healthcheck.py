@@ -3,8 +3,6 @@
 It runs every few seconds, so it imports only what it needs and uses ``http.client``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import ipaddress
@@ -91,7 +89,7 @@ def _request(url: SplitResult) -> str | None:
     connection = http.client.HTTPSConnection(host, url.port, context=_tls_context(host))
     try:
         return _check_status(connection, url.path)
-    except (ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError, BrokenPipeError):
+    except ssl.SSLEOFError, ssl.SSLZeroReturnError, ConnectionResetError, BrokenPipeError:
         # A sidecar that requires a client certificate closes the connection in this way, because asyncio
         # sends no TLS alert. Closing the connection needs a running event loop, so the sidecar is healthy.
         return None
@@ -112,7 +110,7 @@ def _speaks_tls(host: str, port: int) -> bool:
     with contextlib.closing(http.client.HTTPSConnection(host, port, context=_unverified())) as connection:
         try:
             connection.connect()
-        except (ssl.SSLError, ConnectionError):
+        except ssl.SSLError, ConnectionError:
             return False
     return True
 
@@ -124,7 +122,7 @@ def _tls_context(host: str) -> ssl.SSLContext:
         return _unverified()
     context = ssl.create_default_context()
     # Accept the same CAs as the sidecars, such as an intermediate one without its root.
-    context.verify_flags = context.verify_flags & ~ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
     return context
 
 

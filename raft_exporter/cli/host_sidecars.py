@@ -1,7 +1,5 @@
 """The sidecars that systemd runs on this host."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Gets the one entry that a yes needs in an idle cluster, for the commands that wait for a restart."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Mapping
 from http import HTTPStatus

@@ -1,17 +1,13 @@
 """Options and metadata of Kubernetes resources, for the commands ``rules`` and ``dashboards``."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 import click
 import yaml
 
 from raft_exporter.runtime.text import shown
-
-_F = TypeVar("_F", bound=Callable[..., Any])
 
 # https://kubernetes.io/docs/concepts/overview/working-with-objects/ (labels, names)
 _NAMESPACE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
@@ -19,7 +15,7 @@ _LABEL_PART: Final = r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
 _LABEL: Final = re.compile(rf"([a-z0-9]([-a-z0-9.]{{0,251}}[a-z0-9])?/)?{_LABEL_PART}=({_LABEL_PART})?")
 
 
-def metadata_options(command: _F) -> _F:
+def metadata_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options ``--namespace`` and ``--label``."""
     command = click.option(
         "--label",

@@ -1,7 +1,5 @@
 """The command ``maintenance`` and its subcommands."""
 
-from __future__ import annotations
-
 import signal
 import sys
 import time

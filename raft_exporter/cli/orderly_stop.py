@@ -4,8 +4,6 @@ That unit can't refuse a stop. So a delay is useful only while a working server 
 any other situation, the stop may be a part of the repair.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Collection, Mapping

@@ -1,7 +1,5 @@
 """The lines that a command adds if its host runs the sidecars of several systems."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 from raft_exporter.cli.sidecar_options import SidecarChoice

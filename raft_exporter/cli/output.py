@@ -3,24 +3,22 @@
 Tables are printed with :class:`raft_exporter.cli.terminal.Terminal`.
 """
 
-from __future__ import annotations
-
 import json
 import shutil
 import sys
 import textwrap
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 import msgspec
 
 from raft_exporter.views.terminal.plain_text import plain
 
-_F = TypeVar("_F", bound=Callable[..., Any])
 
-
-def json_option(variable: str, description: str = "Print one JSON object.") -> Callable[[_F], _F]:
+def json_option[F: Callable[..., Any]](
+    variable: str, description: str = "Print one JSON object."
+) -> Callable[[F], F]:
     """Return the option ``--json``, which the environment variable ``variable`` can also set.
 
     The option's parameter is named ``as_json``, so click also accepts the variable that ends in ``_AS_JSON``.

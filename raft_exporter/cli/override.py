@@ -1,7 +1,5 @@
 """The command ``override`` and its subcommands."""
 
-from __future__ import annotations
-
 import getpass
 import os
 import time
@@ -33,7 +31,7 @@ def _author(_: click.Context, __: click.Parameter, text: str | None) -> str:
         return text
     try:
         return os.environ.get("SUDO_USER") or getpass.getuser()
-    except (OSError, KeyError):  # the user of a container often has no name
+    except OSError:  # the user of a container often has no name
         return f"uid {os.getuid()}"
 
 

@@ -1,7 +1,5 @@
 """The command ``probe``."""
 
-from __future__ import annotations
-
 import asyncio
 import sys
 from typing import get_args

@@ -1,7 +1,5 @@
 """The command ``recovery-plan``."""
 
-from __future__ import annotations
-
 import click
 from rich.table import Table
 

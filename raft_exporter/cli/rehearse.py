@@ -1,7 +1,5 @@
 """The command ``rehearse``: what other thresholds would have detected in the last minutes."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from functools import partial

@@ -3,8 +3,6 @@
 The replay uses the same cluster state and failure detector as the sidecar, with the recorded times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import Final

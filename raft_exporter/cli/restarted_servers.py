@@ -4,8 +4,6 @@ A name such as n2 can mean the host, and its reboot stops one server of each sys
 member on that host must allow the restart, even if it calls that member vault-2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple, TypeAlias
 

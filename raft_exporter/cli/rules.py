@@ -1,7 +1,5 @@
 """The command ``rules``."""
 
-from __future__ import annotations
-
 import textwrap
 from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, get_args

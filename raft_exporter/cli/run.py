@@ -1,7 +1,5 @@
 """The command ``run``: starts the sidecar and handles signals."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ctypes

@@ -1,7 +1,5 @@
 """The command ``safe-to-restart``."""
 
-from __future__ import annotations
-
 import re
 import sys
 import time

@@ -1,7 +1,5 @@
 """Reads the label matchers of PromQL."""
 
-from __future__ import annotations
-
 import json
 import re
 import warnings

@@ -1,7 +1,5 @@
 """The command ``setup``."""
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Collection, Iterator, Sequence

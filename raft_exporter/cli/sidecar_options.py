@@ -1,7 +1,5 @@
 """The options of all commands that query a running sidecar."""
 
-from __future__ import annotations
-
 import functools
 import os
 from collections.abc import Callable, Sequence

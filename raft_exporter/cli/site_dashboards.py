@@ -3,8 +3,6 @@
 The templates of the Helm chart do the same.
 """
 
-from __future__ import annotations
-
 import json
 from typing import Final
 

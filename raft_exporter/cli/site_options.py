@@ -1,9 +1,7 @@
 """The options of ``rules`` and ``dashboards`` that describe the labels and addresses of a Prometheus."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import Any
 
 import click
 from msgspec import Struct
@@ -11,8 +9,6 @@ from msgspec import Struct
 from raft_exporter.cli.selector import parse_selector
 from raft_exporter.config import alert_labels
 from raft_exporter.runtime.errors import ConfigError
-
-_F = TypeVar("_F", bound=Callable[..., Any])
 
 
 class Site(Struct, frozen=True):
@@ -58,7 +54,7 @@ def _all_selectors(context: click.Context, option: click.Parameter, value: Any) 
     return ", ".join(checked(parse_selector)(context, option, value))
 
 
-def site_options(command: _F) -> _F:
+def site_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options, such as ``--cluster-label``, that ``rules`` and ``dashboards`` both need."""
     options = (
         click.option(

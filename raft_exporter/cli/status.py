@@ -1,7 +1,5 @@
 """The command ``status``."""
 
-from __future__ import annotations
-
 import contextlib
 import signal
 import time
@@ -23,6 +21,7 @@ from raft_exporter.views.api_responses import MAX_EVENTS
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched, unanswered
 from raft_exporter.web.client import SidecarClient
+lazy from raft_exporter.cli.first_look.command import first_look  # aiohttp loads slowly
 
 _PIPE_WIDTH: Final = 1000
 """The width of the output in a pipe: so wide that each member and each sentence stays on one line."""
@@ -62,8 +61,6 @@ def status(
     if node is not None:
         if watch or as_json or details or sidecars.url or sidecars.system:
             raise click.UsageError("--node can't be used with --json, --watch, --details, --url or --system")
-        from raft_exporter.cli.first_look.command import first_look  # noqa: PLC0415 - aiohttp loads slowly
-
         first_look(node, sidecars.tls, console)
         return
     if watch and as_json:

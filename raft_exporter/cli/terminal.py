@@ -1,7 +1,5 @@
 """Prints tables and colours. Texts such as ids and reasons are never interpreted as markup."""
 
-from __future__ import annotations
-
 import os
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The command ``test-alert``: follow a test alert from the sidecar to the receiver."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable
 from typing import Final

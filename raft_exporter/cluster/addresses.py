@@ -1,7 +1,5 @@
 """Parses and compares Raft addresses, without DNS lookups."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from collections.abc import Iterable

@@ -5,8 +5,6 @@ can also be starting. And a server that never opens its API can still vote. ``Cl
 of the node's own Raft port to :class:`ClosedApi`, and what the other members know about the node.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.evidence import Outcome, ProbeResult

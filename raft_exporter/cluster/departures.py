@@ -6,8 +6,6 @@ returns, it lists three voters, of which two run. But n3 knows that the voters a
 restore the quorum, and the notification must name n2.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Set
 from typing import Final, NamedTuple
 

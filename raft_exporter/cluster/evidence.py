@@ -9,8 +9,6 @@ Raft process beside this sidecar. Two fields occur in many records:
   it.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Annotated, Final, TypeVar
 

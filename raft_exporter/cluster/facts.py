@@ -7,8 +7,6 @@ A probe is a request to the member's Raft port. A contact is any sign that the m
 a heartbeat or an answered probe. A member without a port (``portless``) can't be probed.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from functools import cached_property
 

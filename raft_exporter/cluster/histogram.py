@@ -1,7 +1,5 @@
 """A histogram of round-trip times. Heartbeats and probes use the same buckets."""
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Sequence
 

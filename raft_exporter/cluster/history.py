@@ -9,8 +9,6 @@ The records of two sidecars are not merged. Otherwise, one outdated database wou
 docs/development/architecture.md has the situations, under "What was committed".
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 

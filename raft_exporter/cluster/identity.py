@@ -5,8 +5,6 @@ another cluster, or a proxy in front of a dead server. ``ClusterState`` passes r
 through :class:`Identities`, so that such answers do not keep a dead member online.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import NamedTuple
 

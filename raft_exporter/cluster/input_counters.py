@@ -3,8 +3,6 @@
 The sources write them, the views read them.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from dataclasses import dataclass, field
 

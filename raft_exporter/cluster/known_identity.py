@@ -3,8 +3,6 @@
 ``history.py`` draws the conclusions. ``identity.py`` is different: it finds which node is at an address.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from raft_exporter.cluster.evidence import MAX_IDENTITY_IDS, ClusterIdentity

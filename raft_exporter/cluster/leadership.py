@@ -4,8 +4,6 @@ The node's status, its telemetry and the other sidecars' reports can each show a
 them into one :class:`Leadership`, so that all checks, views and commands use the same answer.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role

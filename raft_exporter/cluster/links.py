@@ -8,8 +8,6 @@ The failure detector asks whether a member runs, and accepts any sidecar's conta
 nothing about one link, so this module leaves out each contact that a sidecar only passes on.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import StrEnum
 

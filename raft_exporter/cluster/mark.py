@@ -4,8 +4,6 @@ Only committed entries are applied, and Raft elects only a server that has all c
 of each new leader must reach the mark. If it does not, a recovery or an overwrite has lost entries.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.states import NEVER

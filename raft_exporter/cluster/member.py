@@ -5,8 +5,6 @@ the other sidecars report, and runs the failure detector. :meth:`Member.report` 
 this sidecar's own report.
 """
 
-from __future__ import annotations
-
 from collections import Counter, deque
 from typing import Final
 

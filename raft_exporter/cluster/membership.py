@@ -3,8 +3,6 @@
 ``ClusterState`` decides which list of servers applies, and calls :meth:`Members.change` with it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping, Sequence
 
 from msgspec.structs import replace

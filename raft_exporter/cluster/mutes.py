@@ -4,8 +4,6 @@ Sidecars share overrides only if they have the same operators' token. Otherwise,
 members. Such a mute silences the member's alerts here too, but does not change the state that is shown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable
 
 from msgspec import Struct

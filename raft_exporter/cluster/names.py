@@ -1,7 +1,5 @@
 """The short name of each member. All notifications, commands and dashboards use it."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence

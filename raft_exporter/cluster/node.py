@@ -4,8 +4,6 @@
 evidence for the failure detector.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Final
 

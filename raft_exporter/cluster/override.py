@@ -4,8 +4,6 @@
 that ends after one restart. Unlike elsewhere in ``cluster``, times are Unix times in seconds.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -1,7 +1,5 @@
 """The size of the quorum."""
 
-from __future__ import annotations
-
 
 def majority(voters: int) -> int:
     """Return the number of voters that is a majority."""

@@ -7,8 +7,6 @@ For most figures, "outdated" means much older than the last contact with the mem
 its last figures, whereas a running member loses those whose source has stopped.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.evidence import ProbeKind, Role

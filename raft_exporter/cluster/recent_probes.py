@@ -3,8 +3,6 @@
 ``member.py`` adds each probe, and the views show the counts. No member's state depends on them.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from math import inf
 from typing import Final

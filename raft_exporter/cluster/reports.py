@@ -5,8 +5,6 @@ of each other sidecar, and :func:`summarize` reduces them to the failure detecto
 ``health`` reads the same reports for its votes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

@@ -5,8 +5,6 @@ vacant until a new voter fills it, so the health checks can name what is missing
 The quorum always follows from the Raft configuration, not from the roster.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Collection, Sequence
 from typing import Final

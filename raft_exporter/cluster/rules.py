@@ -5,8 +5,6 @@ the first rule whose condition holds gives the state. ``make docs`` copies the t
 docs/development/architecture.md.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ With it, a member that was offline is still offline after the sidecar restarts. 
 creates these records, ``storage`` keeps them, and ``ClusterState.restore`` reads them.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -7,8 +7,6 @@ API and the event log read the result.
 This module does no I/O and reads no clock: ``now``, the observed time in seconds, is an argument.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 

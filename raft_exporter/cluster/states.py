@@ -4,8 +4,6 @@ The failure detector (``rules.py``) assigns one state and one reason to each mem
 the states.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

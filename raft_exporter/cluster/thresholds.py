@@ -8,8 +8,6 @@ Therefore, times are multiples of T: HeartbeatTimeout, but from 0.3 to 1 s. Only
 on a Raft election are multiples of HeartbeatTimeout (H) itself, which is 5 s on Consul and Vault.
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Final, TypeAlias
 
 import msgspec

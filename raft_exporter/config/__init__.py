@@ -3,12 +3,10 @@
 Errors are reported all at once, as ConfigError with one line for each: ``FILE: KEY: expected X, got Y``.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -46,9 +44,6 @@ from raft_exporter.config.strict_yaml import (
 from raft_exporter.config.urls import parse_sidecar_template, parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import shown
-
-_K = TypeVar("_K")
-_S = TypeVar("_S", bound=Struct)
 
 __all__ = [
     "DEFAULT_OBSERVER_SOCKET",
@@ -89,7 +84,7 @@ def parse(text: str, source: str) -> Config:
     return without_own_peer(config)
 
 
-def _with_paths(struct: _S, folder: Path) -> _S:
+def _with_paths[S: Struct](struct: S, folder: Path) -> S:
     """Return a section of the configuration with its relative paths resolved against ``folder``.
 
     A ``token_file`` that may be the token itself stays relative. Error messages show absolute paths, but hide
@@ -206,7 +201,7 @@ def _check_system(node: NodeConfig, faults: Faults) -> None:
         faults.add("node.api.write_probe", f"expected false for {shown(system)}: {NO_WRITE_PROBE}")
 
 
-def _check_once(paths: dict[_K, str], key: _K, path: str, text: str, faults: Faults) -> None:
+def _check_once[K](paths: dict[K, str], key: K, path: str, text: str, faults: Faults) -> None:
     """Report an error if the value ``key`` at ``path`` has already appeared at another path.
 
     ``paths`` has the first path of each value, and is updated. ``text`` is the value as the error shows it.

@@ -1,7 +1,5 @@
 """Parses and checks the hosts, addresses and socket paths in the configuration."""
 
-from __future__ import annotations
-
 import ipaddress
 import re
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Parses the labels and links of alerts. Each parser raises ConfigError if its text is not valid."""
 
-from __future__ import annotations
-
 import re
 from contextlib import suppress
 from typing import Final

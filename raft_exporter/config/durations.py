@@ -1,7 +1,5 @@
 """Parses and formats the durations in the configuration, such as ``1m30s``."""
 
-from __future__ import annotations
-
 import math
 import re
 from fractions import Fraction

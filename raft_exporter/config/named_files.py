@@ -1,7 +1,5 @@
 """Finds the files that a configuration names, but that this process can't read."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 

@@ -1,7 +1,5 @@
 """Parses and checks the server ids, names, file paths, JSON paths and gauges in the configuration."""
 
-from __future__ import annotations
-
 import os
 import re
 

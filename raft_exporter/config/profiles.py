@@ -4,8 +4,6 @@ A profile has the system's traits, and its wording for the instructions in notif
 a server. So ``health`` can name a system's commands without any code for that system.
 """
 
-from __future__ import annotations
-
 import re
 from functools import lru_cache
 from pathlib import Path

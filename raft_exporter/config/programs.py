@@ -1,9 +1,7 @@
 """The programs that ``programs.yml`` describes, and the defaults that ``node.system`` sets."""
 
-from __future__ import annotations
-
 from pathlib import Path
-from typing import Final, TypeVar, get_args
+from typing import Final, get_args
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -11,8 +9,6 @@ from msgspec.structs import replace
 
 from raft_exporter.config.schema import ApiConfig, ApiKind, JsonFieldsConfig, Name, NodeConfig, System
 from raft_exporter.config.strict_yaml import Faults, read_tree, to_struct
-
-_S = TypeVar("_S", bound=Struct)
 
 
 class Program(Struct, frozen=True):
@@ -76,7 +72,7 @@ def _described_kind(api: ApiConfig) -> ApiKind | None:
     return "json" if api.fields != JsonFieldsConfig() else "prometheus" if api.leader_gauge else None
 
 
-def _merged(given: _S, defaults: _S) -> _S:
+def _merged[S: Struct](given: S, defaults: S) -> S:
     """Return a section with the values of ``defaults`` for the keys that are not set."""
     unset, changes = type(given)(), dict[str, object]()
     for name in given.__struct_fields__:

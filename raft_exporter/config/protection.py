@@ -3,8 +3,6 @@
 A configuration file can be empty or cut off by accident. Removing such a setting therefore needs a restart.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Set
 
 from raft_exporter.config.schema import Config

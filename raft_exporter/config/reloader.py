@@ -3,8 +3,6 @@
 So a new certificate or user needs no explicit reload.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence

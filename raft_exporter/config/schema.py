@@ -4,8 +4,6 @@
 sections have defaults.
 """
 
-from __future__ import annotations
-
 import difflib
 from collections.abc import Callable
 from typing import Annotated, Final, Literal, TypeAlias, get_args

@@ -1,7 +1,5 @@
 """The TLS section of the web configuration file. It uses Go's names, which this module maps to OpenSSL's."""
 
-from __future__ import annotations
-
 import ctypes
 import os
 import ssl
@@ -222,7 +220,7 @@ def _restrict(context: ssl.SSLContext, tls: TlsServerConfig, path: str, faults: 
         try:
             context.set_ecdh_curve(_CURVES[curve])
         # The Python of Debian 12 can't select X25519, and neither can one in FIPS mode.
-        except (ssl.SSLError, ValueError):
+        except ssl.SSLError, ValueError:
             faults.add(
                 f"{path}.curve_preferences", f"expected another curve: this Python can't select {curve}"
             )

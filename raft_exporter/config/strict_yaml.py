@@ -9,8 +9,6 @@ in a field for an id, but becomes a number in a numeric field. A Notation reads 
 contains the description and the limits.
 """
 
-from __future__ import annotations
-
 import difflib
 import functools
 import re
@@ -18,7 +16,7 @@ import types
 import typing
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, Literal, TypeAlias, TypeVar
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 import yaml
@@ -38,7 +36,6 @@ _LONGEST_WORD = 20
 """The length up to which an error message quotes an invalid value. A longer value may be a secret."""
 
 Tree: TypeAlias = "str | list[Tree] | dict[str, Tree] | None"
-S = TypeVar("S", bound=msgspec.Struct)
 
 # The parser of libyaml is about twenty times as fast.
 LOADER: Any = yaml.CSafeLoader if yaml.__with_libyaml__ else yaml.SafeLoader
@@ -143,7 +140,7 @@ def read_tree(text: str, faults: Faults) -> Tree:
         raise faults.fatal("", f"expected well-formed YAML, got an error: {_problem(str(error))}") from None
 
 
-def to_struct(tree: Tree, cls: type[S], path: str, faults: Faults) -> S:
+def to_struct[S: msgspec.Struct](tree: Tree, cls: type[S], path: str, faults: Faults) -> S:
     """Create a struct from a mapping.
 
     A key without a value counts as missing. An invalid value is replaced by the key's default, so that

@@ -1,7 +1,5 @@
 """Parses and checks the URLs of nodes and sidecars in the configuration."""
 
-from __future__ import annotations
-
 import re
 
 from raft_exporter.config.addresses import is_socket_path, split_address

@@ -4,8 +4,6 @@ The format is described in the toolkit's docs/web-configuration.md. Settings tha
 errors. Relative paths are relative to the file.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import ssl

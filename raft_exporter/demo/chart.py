@@ -1,7 +1,5 @@
 """The chart on the page of the demo: the writes of the client, and when a fault was detected and paged."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final, Literal
 

@@ -1,7 +1,5 @@
 """Runs Raft nodes and their sidecars as child processes on loopback addresses."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal
@@ -12,7 +10,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Mapping, Sequence
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, Generic, Self, TypeVar
+from typing import Any, Final, Self
 
 import requests
 import yaml
@@ -23,7 +21,6 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.web.client import Credentials, SidecarClient
 
-_T = TypeVar("_T")
 _HOST: Final = "127.0.0.1"
 _SHORTEST_PAUSE: Final = 0.02
 _LONGEST_PAUSE: Final = 0.1
@@ -58,7 +55,7 @@ def raftnode() -> Path:
     return built
 
 
-def until(what: str, ask: Callable[[], _T | None], within: float = 30.0) -> _T:
+def until[T](what: str, ask: Callable[[], T | None], within: float = 30.0) -> T:
     """Call ``ask`` until it returns a true value, and return that; DemoError after ``within`` seconds.
 
     The pauses between the calls grow, so that a long wait takes little CPU time from the child processes.
@@ -213,7 +210,7 @@ class RaftNode(Process, ABC):
         """GET a JSON document. Return None if the request fails."""
         try:
             return self.call("GET", path, timeout=timeout)
-        except (DemoError, requests.JSONDecodeError):
+        except DemoError, requests.JSONDecodeError:
             return None
 
     def call(self, method: str, path: str, body: object = None, timeout: float = 30.0) -> Any:
@@ -272,10 +269,7 @@ class SidecarProcess(Process):
             return None
 
 
-_N = TypeVar("_N", bound=RaftNode)
-
-
-class RaftCluster(ProcessGroup, Generic[_N]):
+class RaftCluster[N: RaftNode](ProcessGroup):
     """Raft nodes, and a sidecar for each. All their files are in the directory ``home``."""
 
     sidecar_module = "raft_exporter.demo.network"
@@ -283,7 +277,7 @@ class RaftCluster(ProcessGroup, Generic[_N]):
 
     def __init__(self, home: Path) -> None:
         self.home = home
-        self.nodes: dict[str, _N] = {}
+        self.nodes: dict[str, N] = {}
         self.sidecars: dict[str, SidecarProcess] = {}
 
     @property
@@ -316,16 +310,16 @@ class RaftCluster(ProcessGroup, Generic[_N]):
             self.cut_file(each).write_text("\n".join(unreachable))
             os.kill(self.sidecars[each].pid, signal.SIGUSR1)
 
-    def leader(self, within: float = 30.0) -> _N:
+    def leader(self, within: float = 30.0) -> N:
         """Wait until exactly one node leads, and return it."""
 
-        def only_leader() -> _N | None:
+        def only_leader() -> N | None:
             leaders = [node for node in self.nodes.values() if node.running and node.leads()]
             return leaders[0] if len(leaders) == 1 else None
 
         return until("exactly one leader", only_leader, within)
 
-    def followers(self) -> list[_N]:
+    def followers(self) -> list[N]:
         """Return the running nodes except the leader."""
         leader = self.leader()
         return [node for node in self.nodes.values() if node is not leader and node.running]

@@ -1,7 +1,5 @@
 """Faults of the demo cluster, and the commands with which the user causes them."""
 
-from __future__ import annotations
-
 import os
 import random
 import select

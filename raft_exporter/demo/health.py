@@ -1,7 +1,5 @@
 """Describes the cluster state that a sidecar reports, and checks whether the cluster is healthy."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import TypeAlias
 

@@ -1,7 +1,5 @@
 """The stop signals and the temporary directory of the demo."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 import signal

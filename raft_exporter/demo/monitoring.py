@@ -1,7 +1,5 @@
 """Runs Prometheus and Alertmanager for the demo, on loopback addresses."""
 
-from __future__ import annotations
-
 import contextlib
 import shutil
 from collections.abc import Callable, Mapping, Sequence

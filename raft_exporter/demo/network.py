@@ -4,8 +4,6 @@ FILE contains the addresses that the sidecar can't reach. After a change, send S
 the same effect, but needs root.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import os

@@ -1,7 +1,5 @@
 """An OpenBao cluster on loopback."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Mapping, Sequence

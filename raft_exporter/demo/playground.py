@@ -1,7 +1,5 @@
 """The page of the demo: buttons that cause faults, and what the sidecars and Alertmanager report."""
 
-from __future__ import annotations
-
 import http.server
 import sys
 import threading

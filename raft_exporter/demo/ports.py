@@ -4,8 +4,6 @@ A port is chosen long before its program binds it, and a stopped node needs its 
 reserves a whole block of ports until it ends, by keeping the block's first port bound.
 """
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import itertools

@@ -1,7 +1,5 @@
 """A webhook receiver that records the notifications of Alertmanager."""
 
-from __future__ import annotations
-
 import http.server
 import socket
 import threading
@@ -89,7 +87,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         try:
             body = self.rfile.read(min(int(self.headers["Content-Length"]), _MAX_BODY))
             notification = _NOTIFICATION.decode(body)
-        except (msgspec.MsgspecError, TypeError, ValueError):
+        except msgspec.MsgspecError, TypeError, ValueError:
             self.send_error(400)
             return
         self.server.notifications.append(msgspec.structs.replace(notification, at=time.time()))

@@ -1,7 +1,5 @@
 """Runs the demo: starts a cluster, prints what changes, injects a fault, and shows who detected it."""
 
-from __future__ import annotations
-
 import contextlib
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """Who reported what after a fault: hashicorp/raft, the sidecars and Alertmanager in one timeline."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import datetime

@@ -1,7 +1,5 @@
 """A light write load, so that the log stores of the nodes are in use."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import deque

@@ -13,8 +13,6 @@ The pipeline updates :class:`Absences` after the checks. The waits go into this 
 ``alerts/notifications.py`` adds them to the problems.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from typing import Final
 

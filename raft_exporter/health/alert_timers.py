@@ -3,8 +3,6 @@
 docs/development/architecture.md has an example, under "The life of an alert".
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 HELD: Final = 60.0

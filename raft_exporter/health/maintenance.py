@@ -11,8 +11,6 @@ two members never have the reservation at the same time.
 The restart advice reads the reservation, and ``alerts/notifications.py`` reads the mutes.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple, TypeAlias

@@ -7,8 +7,6 @@ that are still away. For that, it needs to know when the outage began, and when 
 The input of this module is the problems that have fired.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 
 from raft_exporter.cluster.states import NEVER

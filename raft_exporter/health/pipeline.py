@@ -12,8 +12,6 @@ The sidecar calls :meth:`HealthChecks.update` with the cluster state. Each updat
 The views and the restart advice read the results from :class:`HealthChecks`.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -7,8 +7,6 @@ still work. The title then begins with "Writes work, but may stop."
 The effect stays a field of its own until :func:`joined` puts it beside the cause.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

@@ -4,16 +4,11 @@ asyncio and the interpreter wait for all threads of an ordinary executor before 
 lookup can take half a minute if the name server does not answer. A read can take longer if the disk hangs.
 """
 
-from __future__ import annotations
-
 import socket
 import threading
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
-from typing import Final, ParamSpec, TypeVar
-
-_P = ParamSpec("_P")
-_T = TypeVar("_T")
+from typing import Final
 
 MAX_LOOKUPS: Final = 64
 """The most name lookups that may run at the same time. Further lookups fail at once."""
@@ -29,9 +24,9 @@ class LookupThreads(ThreadPoolExecutor):
         super().__init__(max_workers=1)
         self._free = threading.Semaphore(MAX_LOOKUPS)
 
-    def submit(self, call: Callable[_P, _T], /, *args: _P.args, **kwargs: _P.kwargs) -> Future[_T]:
+    def submit[**P, T](self, call: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> Future[T]:
         """Start ``call`` in a new thread."""
-        future: Future[_T] = Future()
+        future: Future[T] = Future()
         is_lookup = call is socket.getaddrinfo
         if is_lookup and not self._free.acquire(blocking=False):
             future.set_exception(
@@ -40,7 +35,7 @@ class LookupThreads(ThreadPoolExecutor):
             return future
         future.set_running_or_notify_cancel()  # the future can't be cancelled after this call
 
-        def run() -> _T:
+        def run() -> T:
             try:
                 return call(*args, **kwargs)
             finally:

@@ -4,8 +4,6 @@ Each message is one line with the place of the error and the expected value. Com
 traceback.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import Sequence

@@ -3,8 +3,6 @@
 The alert for internal errors reads only this counter, so it fires even if the bug stops the health checks.
 """
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Iterator
 from contextlib import contextmanager

@@ -1,7 +1,5 @@
 """Limits how often a message is logged. Suppressed messages are counted and reported as a summary."""
 
-from __future__ import annotations
-
 import logging
 from dataclasses import dataclass
 from itertools import takewhile

@@ -4,8 +4,6 @@ Every line has ``ts`` (RFC 3339, UTC, milliseconds), ``level``, ``logger`` and `
 event. Line breaks are escaped, also in tracebacks. Repeated messages are limited (``log_rate``).
 """
 
-from __future__ import annotations
-
 import contextlib
 import json
 import logging

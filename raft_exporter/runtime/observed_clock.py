@@ -3,8 +3,6 @@
 Every ``now`` in ``cluster`` and ``health`` is a time of this clock.
 """
 
-from __future__ import annotations
-
 
 class ObservedClock:
     """A monotonic clock that advances at most ``limit`` seconds between two ticks.

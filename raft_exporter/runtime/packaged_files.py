@@ -1,7 +1,5 @@
 """Reads the rules, dashboards and examples, from the installed package or from the repository."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from importlib.resources import files
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Secrets that must not appear in logs and messages."""
 
-from __future__ import annotations
-
 import logging
 import re
 from pathlib import Path

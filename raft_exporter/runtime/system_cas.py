@@ -1,7 +1,5 @@
 """Finds the CA certificates that this system trusts."""
 
-from __future__ import annotations
-
 import os
 import ssl
 from collections.abc import MutableMapping, Sequence

@@ -3,8 +3,6 @@
 Without systemd, the functions do nothing. They never fail or block.
 """
 
-from __future__ import annotations
-
 import os
 import socket
 import time

@@ -1,11 +1,9 @@
 """Starts all background tasks of the sidecar, and logs each unexpected exception in them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, Final, TypeVar
+from typing import Any, Final
 
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
@@ -16,8 +14,6 @@ _log = logging.getLogger(__name__)
 _RESTART_SECONDS: Final = 1.0
 _QUIET_SECONDS: Final = 60.0
 """Seconds for which a task's repeated error is not logged again."""
-
-_T = TypeVar("_T")
 
 
 class Tasks:
@@ -46,7 +42,7 @@ class Tasks:
             await asyncio.wait(ending)
 
 
-def start_once(name: str, work: Coroutine[Any, Any, _T]) -> asyncio.Task[_T]:
+def start_once[T](name: str, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
     """Run ``work`` once, for a caller that keeps the task and reads its result.
 
     The caller handles the errors of this package. Any other error is a bug, and is logged.

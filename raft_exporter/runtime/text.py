@@ -1,7 +1,5 @@
 """Texts that users or other programs have written: how to read, check and show them."""
 
-from __future__ import annotations
-
 import re
 import unicodedata
 from typing import IO, Any

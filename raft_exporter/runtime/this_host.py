@@ -1,7 +1,5 @@
 """The names, the addresses and the boot time of this host, or of this pod."""
 
-from __future__ import annotations
-
 import ipaddress
 import socket
 import time
@@ -65,7 +63,7 @@ def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
     """Return the Kubernetes namespace of this process, or an empty text outside of a pod."""
     try:
         return file.read_text(encoding="ascii").strip()
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return ""
 
 

@@ -1,7 +1,5 @@
 """The systemd units of sidecars, and their files. deploy/systemd/raft-exporter.service has the same paths."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Binds and connects Unix sockets, and finds the URL at which commands reach the sidecar on this host."""
 
-from __future__ import annotations
-
 import errno
 import os
 import socket

@@ -1,18 +1,15 @@
 """Values that are read from files, and read again when the files change."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
-from typing import Generic, TypeAlias, TypeVar
+from typing import TypeAlias
 
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.logs import event
 
 _log = logging.getLogger(__name__)
 
-T = TypeVar("T")
 
 FileState: TypeAlias = tuple[tuple[int, int, int] | None, ...]
 """The change time in nanoseconds, inode and size of each file; None for a missing file."""
@@ -31,7 +28,7 @@ def _state(path: str | Path) -> tuple[int, int, int] | None:
     return found.st_ctime_ns, found.st_ino, found.st_size
 
 
-class WatchedFiles(Generic[T]):
+class WatchedFiles[T]:
     """A value that ``make`` reads from files, such as secrets or a TLS context. ``key`` names it in the log.
 
     If the files change and the new version can't be used, the previous value stays in use. For example, a

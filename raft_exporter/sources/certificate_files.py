@@ -4,24 +4,22 @@ The health checks use this to warn before the sidecar's own certificates and CAs
 each CA in the chains of the sidecar and of its node.
 """
 
-from __future__ import annotations
-
 import asyncio
 import math
 import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import Final
+
+lazy from cryptography import x509  # it needs 9 MB, which a sidecar without TLS saves
+lazy from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm
 
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.config.server_tls import ServedChain
 from raft_exporter.health.inputs.certificates import SERVED_KEY, Certificate, CertificateFile, Purpose
 from raft_exporter.runtime.text import one_line
 from raft_exporter.runtime.watched_files import state_of
-
-if TYPE_CHECKING:
-    from cryptography import x509
 
 _INTERVAL: Final = 5.0
 """Seconds between two checks whether the files have changed."""
@@ -130,8 +128,6 @@ def authorities_of(chain: bytes, key: str, path: str) -> list[CertificateFile]:
 
 
 def _issuers(certificate: x509.Certificate, candidates: Sequence[x509.Certificate]) -> list[x509.Certificate]:
-    from cryptography.exceptions import InvalidSignature, UnsupportedAlgorithm  # noqa: PLC0415 - see _parsed
-
     found = []
     for each in candidates:
         with suppress(ValueError, TypeError, InvalidSignature, UnsupportedAlgorithm):
@@ -186,8 +182,6 @@ def names_in(pem: bytes) -> list[str]:
 
     In a chain, only those names count. ValueError if a certificate is damaged.
     """
-    from cryptography import x509  # noqa: PLC0415 - see _parsed
-
     with _parsed(pem) as (first, *_):
         return [
             str(name.value).lower()
@@ -230,8 +224,6 @@ def _parsed(pem: bytes) -> Iterator[list[x509.Certificate]]:
 
     The library parses a field only when it is used, so use the certificates inside the ``with`` block.
     """
-    from cryptography import x509  # noqa: PLC0415 - it needs 9 MB, which a sidecar without TLS saves
-
     # The library warns of faults that TLS accepts. For example, some public CAs have the serial number 0.
     with warnings.catch_warnings(action="ignore"):
         try:

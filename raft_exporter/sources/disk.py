@@ -3,8 +3,6 @@
 The health checks use the free space to detect a full disk, and the metrics export both.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import os
@@ -216,5 +214,5 @@ def _size(path: str) -> int | None:
         if not stat.S_ISDIR(found.st_mode):
             return found.st_size
         return sum(_size(str(each)) or 0 for each in raft_entries(Path(path)))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return None

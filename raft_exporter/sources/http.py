@@ -1,14 +1,8 @@
 """The HTTP sessions and responses of all sources."""
 
-from __future__ import annotations
-
-from typing import TYPE_CHECKING
-
 from msgspec import Struct
-
-if TYPE_CHECKING:
-    import aiohttp
-    from aiohttp.abc import AbstractResolver
+lazy import aiohttp  # slow to import, and `raft-exporter probe` does not need it
+lazy from aiohttp.abc import AbstractResolver
 
 
 class HttpAnswer(Struct, frozen=True):
@@ -25,8 +19,6 @@ def open_session(socket: str = "", resolver: AbstractResolver | None = None) -> 
     If ``socket`` is the path of a Unix socket, the session connects only to that socket. ``resolver``
     replaces aiohttp's lookup of host names.
     """
-    import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
-
     connector = aiohttp.UnixConnector(socket) if socket else aiohttp.TCPConnector(limit=0, resolver=resolver)
     return aiohttp.ClientSession(
         connector=connector,

@@ -1,11 +1,9 @@
 """Runs one background task for each member, such as a prober, and aligns the times of their requests."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 from collections.abc import Callable, Mapping
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from raft_exporter.runtime.tasks import Tasks
 
@@ -42,11 +40,7 @@ class Worker(Protocol):
         ...
 
 
-Place = TypeVar("Place")
-W = TypeVar("W", bound=Worker)
-
-
-class PerMember(Generic[Place, W]):
+class PerMember[Place, W: Worker]:
     """Keeps one worker running for each member.
 
     ``make`` creates a worker from a member's id and its place. The place is what the worker connects to, such

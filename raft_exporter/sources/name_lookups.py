@@ -9,8 +9,6 @@ public DNS, and gets no answer if the site is offline. Another pod may already h
 name server fails only if most of the members' names get no answer.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from collections.abc import Iterable, Sequence

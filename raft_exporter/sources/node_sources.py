@@ -5,8 +5,6 @@ The properties of that class tell the health checks and ``doctor`` what the sour
 such as a missing permission.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable, Mapping

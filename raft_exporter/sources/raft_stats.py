@@ -3,8 +3,6 @@
 The observer and the APIs of Consul, Nomad and rqlite all deliver these statistics.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Annotated, Final, TypeAlias
 

@@ -1,11 +1,8 @@
 """TLS for all sources: client contexts, the meaning of certificate errors, and TLS on an open connection."""
 
-from __future__ import annotations
-
 import contextlib
 import functools
 import ssl
-import sys
 from pathlib import Path
 from typing import Any, Final
 
@@ -47,10 +44,8 @@ def tls_context(tls: TlsConfig, authorities: str | None = None) -> ssl.SSLContex
         is_no_pem = isinstance(error, ssl.SSLError) and error.reason is None
         reason = "expected a certificate and its key as PEM" if is_no_pem else system_reason(error)
         raise NodeError("tls", f"TLS files: {reason}: {file}") from error
-    # Python 3.13 rejects private CAs without a key usage or authority key identifier. Go and curl do not.
+    # Python rejects private CAs without a key usage or authority key identifier. Go and curl do not.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    # Trust an intermediate CA without its root, as Go does. Python does that by default only since 3.13.
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
     if not tls.verify:
         context.check_hostname = False
         context.verify_mode = ssl.CERT_NONE
@@ -82,10 +77,7 @@ def certificate_of(connection: ssl.SSLObject) -> Certificate | None:
 
 def verified_chain(connection: ssl.SSLObject) -> bytes:
     """Return the certificate of the other side, and the CAs that have verified it, as PEM."""
-    if sys.version_info >= (3, 13):
-        return "".join(map(ssl.DER_cert_to_PEM_cert, connection.get_verified_chain())).encode()
-    chain = connection._sslobj.get_verified_chain()  # type: ignore[attr-defined]
-    return "".join(each.public_bytes() for each in chain or ()).encode()
+    return "".join(map(ssl.DER_cert_to_PEM_cert, connection.get_verified_chain())).encode()
 
 
 def sign_of(error: BaseException | None) -> Sign | None:

@@ -1,7 +1,5 @@
 """Takes a person's acceptance of a loss of data, and records an event for each new acceptance."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from raft_exporter.cluster.state import ClusterState

@@ -4,8 +4,6 @@ Each function opens the file and closes it again, so that the file can be moved 
 column ``value`` has the complete value as JSON. The other columns are for people who use ``sqlite3 FILE``.
 """
 
-from __future__ import annotations
-
 import contextlib
 import glob
 import math
@@ -13,7 +11,7 @@ import os
 import sqlite3
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -72,8 +70,6 @@ _CANNOT_WRITE: Final = {
     sqlite3.SQLITE_IOERR,
 }
 """SQLite result codes of a full or read-only disk."""
-
-_T = TypeVar("_T")
 
 
 # The decoders are created at import, because msgspec can crash if two threads use a type for the first time
@@ -340,15 +336,15 @@ def _version(connection: sqlite3.Connection) -> int:
     return int(version)
 
 
-def _values(
-    connection: sqlite3.Connection, decoder: Decoder[_T], table: str, *parameters: object
-) -> tuple[list[_T], int]:
+def _values[T](
+    connection: sqlite3.Connection, decoder: Decoder[T], table: str, *parameters: object
+) -> tuple[list[T], int]:
     """Return the values of a table, and the number of values that this version can't decode."""
     found, bad = [], 0
     for (value,) in connection.execute(f"SELECT value FROM {table}", parameters):  # noqa: S608 - no user input
         try:
             found.append(decoder.decode(value))
-        except (TypeError, ValueError):
+        except TypeError, ValueError:
             bad += 1
     return found, bad
 

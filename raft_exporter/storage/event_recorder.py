@@ -1,7 +1,5 @@
 """Adds events to the event log, writes a log line for each, and passes them to the database."""
 
-from __future__ import annotations
-
 import logging
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Final

@@ -3,8 +3,6 @@
 ``event_recorder.py`` adds the events, the API and the status page show them, and the database stores them.
 """
 
-from __future__ import annotations
-
 import math
 from collections import deque
 from collections.abc import Iterable

@@ -4,8 +4,6 @@ Each record is one call of the cluster state. A new cluster state that gets the 
 detects the same states.
 """
 
-from __future__ import annotations
-
 import gzip
 import io
 import zlib

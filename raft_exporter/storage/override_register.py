@@ -5,8 +5,6 @@ does not matter. A cleared override stays as a tombstone. Times are Unix times i
 module deals with clocks that are wrong or that jump.
 """
 
-from __future__ import annotations
-
 import math
 from collections.abc import Collection, Iterable
 from typing import Final

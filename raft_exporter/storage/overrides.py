@@ -4,8 +4,6 @@ The API and the other sidecars' reports supply the overrides. ``override_registe
 and this module copies the active ones to the cluster state.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Callable, Collection, Iterable
 from typing import Final

@@ -3,8 +3,6 @@
 Writes are rare, because the node's Raft log needs the disk's bandwidth. ``database.py`` has the SQL.
 """
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import logging

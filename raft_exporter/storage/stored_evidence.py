@@ -3,8 +3,6 @@
 Each row is a block of records. A replay can begin only at a block that is marked as ``seed``.
 """
 
-from __future__ import annotations
-
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
@@ -66,5 +64,5 @@ def _unpacked(packed: bytes) -> list[Record] | None:
     try:
         content = unpacker.decompress(packed, _MAX_BLOCK)
         return _decode(content) if unpacker.eof else None
-    except (TypeError, zlib.error, msgspec.MsgspecError, UnicodeDecodeError, RecursionError):
+    except TypeError, zlib.error, msgspec.MsgspecError, UnicodeDecodeError, RecursionError:
         return None

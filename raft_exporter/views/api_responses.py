@@ -1,7 +1,5 @@
 """The API responses about events, overrides and diagnostics. Server and client both use them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Picks the recent changes and the past problems from an event log, for ``doctor``."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from math import inf

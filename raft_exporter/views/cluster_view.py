@@ -3,8 +3,6 @@
 All times are in seconds. A value is null if it is unknown.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from operator import itemgetter
 from typing import Any

@@ -3,8 +3,6 @@
 Terminals and dashboards use them, and ``page.css`` has the same ones.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.health.alerts.effect import Effect

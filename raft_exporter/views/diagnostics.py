@@ -4,8 +4,6 @@ The sidecar runs these checks for ``/api/v1/checkup``, and ``raft-exporter docto
 with a hint. They are not health checks, and raise no alert.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 
 from msgspec import Struct

@@ -3,8 +3,6 @@
 https://prometheus.io/docs/prometheus/latest/http_sd/
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 from urllib.parse import urlsplit

@@ -4,8 +4,6 @@ The event log says when each problem got an alert, and with which labels. The si
 really delivered.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from operator import attrgetter

@@ -3,8 +3,6 @@
 Those bundles have no history of the writes, so the incident report has only their events.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The Prometheus metrics, read from the cluster state at each scrape."""
 
-from __future__ import annotations
-
 import platform
 from collections.abc import Callable, Iterable, Iterator, Set
 from functools import lru_cache

@@ -4,8 +4,6 @@ The probes measure the failure of writes directly, whereas a problem only names 
 the failed writes before the problems.
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 from raft_exporter.cluster.state import ClusterState

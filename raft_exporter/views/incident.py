@@ -5,8 +5,6 @@ it, and this module puts their results into words. In all of them, a "pause" is 
 blocked, or in which no sidecar saw a working leader.
 """
 
-from __future__ import annotations
-
 import re
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence

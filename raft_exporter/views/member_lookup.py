@@ -1,7 +1,5 @@
 """Finds members by a name or by their host. All routes of the API use it, and so do the commands."""
 
-from __future__ import annotations
-
 import ipaddress
 from collections.abc import Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The metrics that have a series for each member."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
 from typing import Final, TypeAlias

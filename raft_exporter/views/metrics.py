@@ -3,8 +3,6 @@
 ``make generate`` generates docs/metrics.md from this module.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from typing import Final
 

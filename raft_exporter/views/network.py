@@ -1,7 +1,5 @@
 """What ``raft-exporter doctor`` shows about the network. None of these checks can fail."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from math import inf
 from typing import Final

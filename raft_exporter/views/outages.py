@@ -3,8 +3,6 @@
 Each outage has a duration, and the pages that were due.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from operator import attrgetter

@@ -4,8 +4,6 @@ No single sidecar can know that, because an isolated sidecar can't tell whether 
 report counts these times as blocked.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -3,8 +3,6 @@
 Each new label value starts a new series in Prometheus. So the texts are kept short, and change rarely.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterable
 from typing import Final

@@ -1,7 +1,5 @@
 """Puts the problems from the API into words, so that all commands and the report show the same text."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator
 from typing import Final
 

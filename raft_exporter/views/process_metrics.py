@@ -4,8 +4,6 @@ prometheus-client supplies their definitions, and the values that never change. 
 values itself, because the library's collectors would need a third of the CPU time of a scrape.
 """
 
-from __future__ import annotations
-
 import gc
 import os
 import resource

@@ -1,7 +1,5 @@
 """The writes of the last hour, for the strip on the status page."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

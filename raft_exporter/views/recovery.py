@@ -1,7 +1,5 @@
 """The recovery plan in words, for the system of the cluster."""
 
-from __future__ import annotations
-
 import json
 import shlex
 from collections.abc import Iterable

@@ -4,8 +4,6 @@
 hide the fault until the sidecar restarts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 
 from raft_exporter.cluster.addresses import host_of

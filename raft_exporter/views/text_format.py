@@ -3,8 +3,6 @@
 prometheus-client does the same, but needs five to eight times as much CPU for a scrape.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from functools import lru_cache
 from itertools import accumulate

@@ -1,7 +1,5 @@
 """Merges the event logs of all sidecars into one timeline, and picks the changes that matter to a reader."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 

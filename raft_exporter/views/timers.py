@@ -3,8 +3,6 @@
 Their series stay at 0 or NaN then, and their panels stay empty.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

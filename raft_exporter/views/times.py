@@ -1,7 +1,5 @@
 """Durations and local times, as people read them."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 
 UNKNOWN = "-"
@@ -36,5 +34,5 @@ def short_time(at: float) -> str:
 def _local(at: float) -> datetime | None:
     try:
         return datetime.fromtimestamp(at, UTC).astimezone()
-    except (ValueError, OverflowError, OSError):
+    except ValueError, OverflowError, OSError:
         return None

@@ -3,8 +3,6 @@
 ``health/alerts/open_alerts.py`` decides which alert series exist. This module adds their labels.
 """
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Iterator
 from functools import lru_cache

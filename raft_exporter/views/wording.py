@@ -1,7 +1,5 @@
 """Texts for the status page, the API and the terminal: numbers, reasons and events."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.override import Override

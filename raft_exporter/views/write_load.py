@@ -1,7 +1,5 @@
 """The load on the cluster while writes are slow or fail, for ``doctor``."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.state import ClusterState

@@ -1,7 +1,5 @@
 """The line about the write probe in ``raft-exporter doctor``."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -7,8 +7,6 @@
 - A request through the Unix socket needs no credentials, because file permissions protect the socket.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import logging
 import math

@@ -7,8 +7,6 @@ The sidecar never sends a resolved alert, because that would also end the alert 
 has the problem. Instead, each alert has an expiry, and Alertmanager keeps the latest one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import logging

@@ -1,13 +1,11 @@
 """The routes of the HTTP API (docs/api.md)."""
 
-from __future__ import annotations
-
 import asyncio
 import re
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from pathlib import Path
-from typing import Annotated, Final, TypeVar
+from typing import Annotated, Final
 
 import msgspec
 from aiohttp import web
@@ -113,9 +111,6 @@ class WantedAcceptance(Struct, forbid_unknown_fields=True):
     author: str
     reason: str = ""
     announce: bool = False
-
-
-_Body = TypeVar("_Body", WantedOverride, WantedAcceptance)
 
 
 class Handlers:
@@ -398,7 +393,9 @@ def _number(request: web.Request, name: str, default: int, least: int, most: int
     return int(text)
 
 
-async def _body(request: web.Request, kind: type[_Body], keys: str) -> _Body:
+async def _body[Body: (WantedOverride, WantedAcceptance)](
+    request: web.Request, kind: type[Body], keys: str
+) -> Body:
     """Return the JSON body of a request. ``keys`` lists its keys, for an error message."""
     if request.content_type != "application/json":
         raise web.HTTPUnsupportedMediaType(reason="expected the content type application/json")

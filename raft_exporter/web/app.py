@@ -1,7 +1,5 @@
 """The HTTP application: all routes, authentication, headers and errors."""
 
-from __future__ import annotations
-
 import gzip
 import logging
 from contextlib import suppress

@@ -1,14 +1,12 @@
 """The HTTP client that commands use for a running sidecar."""
 
-from __future__ import annotations
-
 import base64
 import ssl
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from http import HTTPStatus
 from http.client import responses
-from typing import Any, Final, TypeAlias, TypeVar
+from typing import Any, Final, TypeAlias
 from urllib.parse import quote
 
 import msgspec
@@ -69,7 +67,6 @@ message and go on, and the advice helps only if the error ends the command.
 
 _Query: TypeAlias = Mapping[str, str | int | None]
 """The parameters of a request. Those that are None are not sent."""
-_A = TypeVar("_A", bound=Struct)
 
 # The decoders are created at import, because msgspec can crash if two threads use a type for the first time.
 _CLUSTER: Final = Decoder(ClusterView)
@@ -275,15 +272,15 @@ class SidecarClient:
         """Return which other sidecars lack the last acceptance of a loss."""
         return self._request("GET", "accept-loss", _ACCEPTANCE)
 
-    def _request(
+    def _request[A: Struct](
         self,
         method: str,
         path: str,
-        answer: Decoder[_A],
+        answer: Decoder[A],
         *,
         query: _Query | None = None,
         body: Mapping[str, object] | None = None,
-    ) -> _A:
+    ) -> A:
         content = self._fetch(method, f"/api/v1/{path}", query=query, body=body)
         try:
             return answer.decode(content)
@@ -388,7 +385,7 @@ def _reason(body: bytes) -> str:
     """Return the error text of the response, or an empty text."""
     try:
         text = one_line(_FAULT.decode(body).error)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return ""
     return text[:_MAX_REASON]
 

@@ -1,7 +1,5 @@
 """TLS for the commands' client: the connections, and what their errors mean for the user."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Checks passwords and tokens of requests."""
 
-from __future__ import annotations
-
 import asyncio
 import base64
 import binascii
@@ -49,7 +47,7 @@ def user_of(credentials: str) -> tuple[str, bytes]:
     try:
         name, _, password = base64.b64decode(credentials, validate=True).partition(b":")
         return name.decode(), password
-    except (binascii.Error, ValueError):
+    except binascii.Error, ValueError:
         return "", b""
 
 

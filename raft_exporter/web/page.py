@@ -1,7 +1,5 @@
 """Serves the static files of the package: the status page and the OpenAPI document."""
 
-from __future__ import annotations
-
 from importlib.resources import files
 from typing import Final, NamedTuple
 

@@ -3,8 +3,6 @@
 So the links in notifications work without access to any other web site. The pages need no password.
 """
 
-from __future__ import annotations
-
 import asyncio
 import html
 import io
@@ -14,15 +12,14 @@ import tarfile
 import time
 from functools import cache
 from itertools import pairwise
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from aiohttp import web
+lazy from markdown_it import MarkdownIt  # slow to import, and rarely needed
+lazy from markdown_it.token import Token
 
 from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
 from raft_exporter.web.page import POLICY, static_files
-
-if TYPE_CHECKING:
-    from markdown_it.token import Token
 
 _PAGE: Final = """\
 <!doctype html>
@@ -120,8 +117,6 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
 
     Only a page that ``is_served`` by a sidecar links to the status page.
     """
-    from markdown_it import MarkdownIt  # noqa: PLC0415 - slow to import, and rarely needed
-
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
     tokens = parser.parse(_COMMENT.sub("", markdown))
     headings = [

@@ -3,8 +3,6 @@
 It limits the number of connections. All other limits are options of aiohttp and asyncio.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import logging
@@ -127,8 +125,8 @@ class WebServer:
     async def _serve(self, sock: socket.socket, context: ssl.SSLContext | None) -> asyncio.Server:
         is_local = sock.family == socket.AF_UNIX
         context = None if is_local else context
-        # Use create_server for the Unix socket too. Since Python 3.13, a server from create_unix_server
-        # deletes the path of the socket when it closes.
+        # Use create_server for the Unix socket too. A server from create_unix_server deletes the path of the
+        # socket when it closes.
         server = await asyncio.get_running_loop().create_server(
             cast("web.Server", self._runner.server) if is_local else self._connect,
             sock=sock,

@@ -1,7 +1,5 @@
 """The simulated members of bench.footprint."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 

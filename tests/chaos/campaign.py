@@ -3,8 +3,6 @@
 Run it with ``make chaos``. docs/development/measurements.md describes it.
 """
 
-from __future__ import annotations
-
 import argparse
 import itertools
 import os

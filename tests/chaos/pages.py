@@ -1,7 +1,5 @@
 """Derives from the faults of a round what was true. The rules of ``lab.judges`` then judge its pages."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby, pairwise

@@ -1,7 +1,5 @@
 """Reads the reports of all sidecars."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import threading
@@ -79,7 +77,7 @@ class Reader:
             try:
                 connection.request("GET", "/api/v1/cluster")
                 answer = json.loads(connection.getresponse().read())
-            except (OSError, http.client.HTTPException, ValueError):
+            except OSError, http.client.HTTPException, ValueError:
                 connection.close()
                 continue
             self._take(host.id, SidecarReport.of(before, answer))

@@ -1,7 +1,5 @@
 """Tests of the rules of the verdict. They need no cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 import pytest

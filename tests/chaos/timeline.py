@@ -1,7 +1,5 @@
 """What every sidecar reported in one round."""
 
-from __future__ import annotations
-
 import threading
 import time
 from collections import Counter, defaultdict

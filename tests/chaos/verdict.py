@@ -3,8 +3,6 @@
 After each change, a sidecar has the documented detection time, and ``MARGIN`` for a busy machine.
 """
 
-from __future__ import annotations
-
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence

@@ -1,7 +1,5 @@
 """docs/cli.md matches the commands."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """docs/configuration.md matches the configuration schema, and is complete."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path

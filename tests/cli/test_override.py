@@ -44,10 +44,9 @@ def test_the_defaults_are_one_hour_and_the_current_user(sidecar):
     assert result.stdout == f"n2 is ignored until {local_time(AT + 3600)} by me: r\n"
 
 
-@pytest.mark.parametrize("error", [KeyError, OSError], ids=["Python 3.11", "Python 3.13"])
-def test_the_author_is_the_uid_if_the_user_has_no_name(sidecar, monkeypatch, error):
+def test_the_author_is_the_uid_if_the_user_has_no_name(sidecar, monkeypatch):
     def no_user():
-        raise error
+        raise OSError
 
     monkeypatch.delenv("SUDO_USER", raising=False)
     monkeypatch.setattr("getpass.getuser", no_user)

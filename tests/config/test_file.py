@@ -329,7 +329,8 @@ def test_an_alias_bomb_is_rejected_quickly():
 
 @pytest.mark.parametrize("opener", ["[", "{", "- ", "? ", "{a: "])
 def test_deep_nesting_is_rejected_quickly(opener, any_loader):
-    assert faults(opener * 100_000)[-1] == "expected at most 16 levels of nesting, got more"
+    assert faults(opener * 500)[-1] == "expected at most 16 levels of nesting, got more"
+    assert "nesting" in faults(opener * 100_000)[-1]  # libyaml looks ahead, and has a limit of its own
 
 
 def test_too_many_values_are_rejected_quickly(any_loader):

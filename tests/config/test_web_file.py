@@ -179,7 +179,7 @@ async def handshake(settings: WebSettings, client: ssl.SSLContext) -> str | None
         port = server.sockets[0].getsockname()[1]
         try:
             _, writer = await asyncio.open_connection("127.0.0.1", port, ssl=client)
-        except (ssl.SSLError, ConnectionError):
+        except ssl.SSLError, ConnectionError:
             return None
         spoken: str = writer.get_extra_info("ssl_object").version()
         writer.close()

@@ -1,7 +1,5 @@
 """Cluster states for the tests of the demo."""
 
-from __future__ import annotations
-
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import NodeIdentity, Role, Server

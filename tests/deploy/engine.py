@@ -4,8 +4,6 @@ Each service gets a simulated host on a ``Network``, a read-only root file syste
 and the user of the Compose file.
 """
 
-from __future__ import annotations
-
 import os
 import sys
 from collections.abc import Mapping, Sequence

@@ -1,7 +1,5 @@
 """JSON schemas of other projects."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

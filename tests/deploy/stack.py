@@ -1,7 +1,5 @@
 """The services in deploy/compose/compose.yml, as a container engine reads them."""
 
-from __future__ import annotations
-
 from pathlib import Path, PurePosixPath
 from typing import Any, Final, Self
 

@@ -1,7 +1,5 @@
 """Tests of the status page in headless Chromium: errors of the browser, layout and accessibility."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager

@@ -1,7 +1,5 @@
 """Runs scenarios on several clusters, monitored by one Prometheus with the shipped rules."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import ExitStack

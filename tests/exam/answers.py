@@ -56,7 +56,7 @@ def ask(server, *, serves):
         answer.certificate_end = _certificate_end(server) if server.tls else None
         answer.members = server.members() or None if answer.leader else None
         answer.free_bytes, answer.data_bytes = shutil.disk_usage(server.data).free, _data_bytes(server)
-    except (DemoError, OSError, KeyError, requests.RequestException):
+    except DemoError, OSError, KeyError, requests.RequestException:
         pass  # what it has not answered is unknown
     return answer
 

@@ -4,8 +4,6 @@ The Dockerfile names a python image as its base. The tests use that version of D
 because they can create it locally. apt and pip of this machine download the packages.
 """
 
-from __future__ import annotations
-
 import re
 import shutil
 import subprocess

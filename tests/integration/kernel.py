@@ -1,7 +1,5 @@
 """Read the TCP connections, the memory and the open files of a process from /proc."""
 
-from __future__ import annotations
-
 import os
 import socket
 import struct

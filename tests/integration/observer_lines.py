@@ -1,7 +1,5 @@
 """Write lines of the observer stream (docs/development/protocols.md)."""
 
-from __future__ import annotations
-
 import json
 
 

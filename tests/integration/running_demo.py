@@ -1,7 +1,5 @@
 """Runs the command ``raft-exporter demo``."""
 
-from __future__ import annotations
-
 import os
 import re
 import signal

@@ -1,11 +1,9 @@
 """Scrape sidecars, and parse their metrics."""
 
-from __future__ import annotations
-
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping
-from typing import Final, TypeVar
+from typing import Final
 
 import requests
 from prometheus_client.parser import text_string_to_metric_families
@@ -16,9 +14,6 @@ from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.views.cluster_view import ClusterView, MemberView
-
-_K = TypeVar("_K")
-_T = TypeVar("_T")
 
 FAILURE_STATES: Final = ("suspect", "stalled", "asymmetric", "recovering", "offline")
 PATIENCE: Final = 60.0
@@ -122,17 +117,17 @@ def member(view: ClusterView, peer: str) -> MemberView:
     return found
 
 
-def until_each(
+def until_each[K, T](
     what: str,
-    sidecars: Mapping[_K, SidecarProcess],
-    condition: Callable[[_T], object],
-    read: Callable[[SidecarProcess], _T | None] = SidecarProcess.view,
-) -> dict[_K, _T]:
+    sidecars: Mapping[K, SidecarProcess],
+    condition: Callable[[T], object],
+    read: Callable[[SidecarProcess], T | None] = SidecarProcess.view,
+) -> dict[K, T]:
     """Wait until the view of each sidecar has fulfilled the condition, and return the first such views.
 
     ``read`` can return something else than the view.
     """
-    seen: dict[_K, _T] = {}
+    seen: dict[K, T] = {}
 
     def ask() -> bool:
         for key in sidecars.keys() - seen.keys():
@@ -148,12 +143,12 @@ def until_each(
     return seen
 
 
-def until_state(sidecars: Mapping[_K, SidecarProcess], peer: str, state: str) -> dict[_K, Scrape]:
+def until_state[K](sidecars: Mapping[K, SidecarProcess], peer: str, state: str) -> dict[K, Scrape]:
     """Wait until each sidecar reports ``peer`` in ``state``. Return the first scrapes with this state."""
     return until_each(f"{peer} is {state}", sidecars, lambda each: each.states.get(peer) == state, try_scrape)
 
 
-def until_quorum(sidecars: Mapping[_K, SidecarProcess], *, online: int, tolerance: int) -> None:
+def until_quorum[K](sidecars: Mapping[K, SidecarProcess], *, online: int, tolerance: int) -> None:
     """Wait until each sidecar exports this quorum. It comes from a vote, so one report after a new state."""
     expected = {"raft_cluster_voters_online": online, "raft_cluster_failure_tolerance": tolerance}
     until_each(
@@ -164,9 +159,9 @@ def until_quorum(sidecars: Mapping[_K, SidecarProcess], *, online: int, toleranc
     )
 
 
-def until_reason(
-    sidecars: Mapping[_K, SidecarProcess], peer: str, state: str, *reasons: str
-) -> dict[_K, ClusterView]:
+def until_reason[K](
+    sidecars: Mapping[K, SidecarProcess], peer: str, state: str, *reasons: str
+) -> dict[K, ClusterView]:
     """Wait until each sidecar reports ``peer`` in ``state`` for one of these reasons. Return these views."""
     expected = {(peer, state, reason) for reason in reasons}
     return until_each(

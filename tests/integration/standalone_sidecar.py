@@ -1,7 +1,5 @@
 """A sidecar process without a cluster."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import requests

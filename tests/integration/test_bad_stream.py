@@ -105,7 +105,7 @@ BAD_LINES = {
     "deeply nested": (b'{"type":"stats","age_ms":0,"stats":' + b"[" * 200_000 + b"\n", "invalid"),
     "deeply nested and closed": (
         b'{"type":"stats","x":' + b"[" * 90_000 + b"]" * 90_000 + b"}\n",
-        "malformed",
+        "invalid",
     ),
     "invalid UTF-8 in the type": (b'{"type":"\xff"}\n', "malformed"),
     "invalid UTF-8 in a value": (b'{"type":"stats","age_ms":0,"stats":{"state":"\xc3("}}\n', "malformed"),

@@ -26,7 +26,7 @@ WRONG_CLOCK = """
 import signal, time
 real, offset = time.time, [time.time() - 60]
 time.time = lambda: real() - offset[0]
-time.time_ns = lambda: int(time.time() * 1e9)  # for the log, since Python 3.13
+time.time_ns = lambda: int(time.time() * 1e9)  # for the log
 signal.signal(signal.SIGUSR1, lambda *_: offset.__setitem__(0, 0))
 from raft_exporter.cli import main
 main()

@@ -1,7 +1,5 @@
 """The HTTP server that the security tests attack."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 
 import pytest

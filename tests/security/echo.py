@@ -1,7 +1,5 @@
 """An HTTP server that repeats the secrets of a request in every part of its responses."""
 
-from __future__ import annotations
-
 import re
 import socketserver
 import ssl

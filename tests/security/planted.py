@@ -1,7 +1,5 @@
 """Create unique secrets, and search for them in the output of a program."""
 
-from __future__ import annotations
-
 import base64
 import html
 import json

@@ -1,7 +1,5 @@
 """A real sidecar with planted secrets. All its output is recorded."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import re

@@ -1,7 +1,5 @@
 """The HTTP server of a sidecar in a separate process: ``python -m tests.security.target``."""
 
-from __future__ import annotations
-
 import asyncio
 import subprocess
 import sys

@@ -10,15 +10,7 @@ from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.tls import TlsLayer, tls_context
 
 
-def test_private_cas_without_optional_extensions_are_accepted(monkeypatch):
-    create = ssl.create_default_context
-
-    def create_as_python_313(**trusted):
-        context = create(**trusted)
-        context.verify_flags |= ssl.VERIFY_X509_STRICT | ssl.VERIFY_X509_PARTIAL_CHAIN
-        return context
-
-    monkeypatch.setattr(ssl, "create_default_context", create_as_python_313)
+def test_private_cas_without_optional_extensions_are_accepted():
     context = tls_context(TlsConfig())
     assert not context.verify_flags & ssl.VERIFY_X509_STRICT
     assert context.verify_flags & ssl.VERIFY_X509_PARTIAL_CHAIN

@@ -7,8 +7,6 @@ So the tests do not depend on the load of the machine, and an hour passes in sec
 This file uses only the standard library, so it works with every version of the package.
 """
 
-from __future__ import annotations
-
 import importlib
 import selectors
 import socket

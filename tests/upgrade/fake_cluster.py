@@ -1,7 +1,5 @@
 """A cluster of fake Raft ports, with sidecars of any version."""
 
-from __future__ import annotations
-
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Record what the observer of a release sends to its sidecar."""
 
-from __future__ import annotations
-
 import socket
 import subprocess
 import time

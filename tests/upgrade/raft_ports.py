@@ -1,7 +1,5 @@
 """Fake Raft ports. Each one is the connection from one sidecar to one node."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 from enum import Enum

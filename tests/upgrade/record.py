@@ -3,8 +3,6 @@
 The release itself writes each file. ``releases.py`` says where they go.
 """
 
-from __future__ import annotations
-
 import asyncio
 import json
 import shutil

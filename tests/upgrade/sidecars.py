@@ -1,13 +1,11 @@
 """Run sidecars of any version as processes with a simulated clock."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import AsyncExitStack
 from pathlib import Path
-from typing import Any, Final, Self, TypeAlias, TypeVar
+from typing import Any, Final, Self, TypeAlias
 
 import aiohttp
 
@@ -17,7 +15,6 @@ from tests.upgrade import accelerated
 
 ROOT: Final = Path(__file__).parents[2]
 
-T = TypeVar("T")
 Config: TypeAlias = Mapping[str, Any]
 """The content of a configuration file. It has no type, because another version reads it."""
 
@@ -54,7 +51,7 @@ class Clock:
         while self.now < end:
             await self.step()
 
-    async def until(self, ask: Callable[[], Awaitable[T]], expected: T, within: float) -> None:
+    async def until[T](self, ask: Callable[[], Awaitable[T]], expected: T, within: float) -> None:
         """Advance the time until ``ask`` returns ``expected``, by ``within`` seconds at most."""
         end = self.now + within
         while (answer := await ask()) != expected:

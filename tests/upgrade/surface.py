@@ -3,8 +3,6 @@
 CHECKOUT is a checkout of any version, with the generated pages and the OpenAPI document.
 """
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess

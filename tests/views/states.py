@@ -1,7 +1,5 @@
 """Small cluster states, and the surroundings of a sidecar, as the input of a view."""
 
-from __future__ import annotations
-
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds

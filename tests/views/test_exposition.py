@@ -1,7 +1,5 @@
 """The Prometheus metrics."""
 
-from __future__ import annotations
-
 import logging
 import math
 import re

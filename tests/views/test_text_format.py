@@ -1,7 +1,5 @@
 """Our text of metrics compared with that of prometheus-client."""
 
-from __future__ import annotations
-
 import math
 from typing import Final
 

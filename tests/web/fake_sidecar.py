@@ -1,7 +1,5 @@
 """The HTTP server of a sidecar, with a cluster state that the test defines."""
 
-from __future__ import annotations
-
 import asyncio
 import threading
 import time

@@ -1,7 +1,5 @@
 """Tests of the application on a real aiohttp server."""
 
-from __future__ import annotations
-
 import gzip
 import re
 from collections.abc import AsyncIterator

@@ -1,6 +1,6 @@
 module github.com/raft-exporter/raft-exporter/bench/observer/go
 
-go 1.24
+go 1.27
 
 require (
 	github.com/armon/go-metrics v0.4.1
@@ -19,8 +19,8 @@ require (
 	github.com/hashicorp/golang-lru v0.5.0 // indirect
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
-	go.etcd.io/bbolt v1.4.3 // indirect
-	golang.org/x/sys v0.29.0 // indirect
+	go.etcd.io/bbolt v1.5.0 // indirect
+	golang.org/x/sys v0.45.0 // indirect
 )
 
 replace github.com/raft-exporter/raft-exporter/observer => ../../../observer

@@ -1,7 +1,5 @@
 """A simulated clock and simulated connections for the prober and the fetcher of the product."""
 
-from __future__ import annotations
-
 import types
 from collections.abc import Callable, Coroutine, Generator
 from typing import Final, Protocol
@@ -106,7 +104,7 @@ class Task(Clock):
         await self.wait(due - self.phase, timer=True)
 
     @types.coroutine
-    def wait(self, until: float, *, timer: bool = False, at: At | None = None) -> Generator[None, None, None]:
+    def wait(self, until: float, *, timer: bool = False, at: At | None = None) -> Generator[None]:
         """Wait until a time of the simulation. ``at`` schedules a step outside of this sidecar."""
         (at or self._at)(max(until, self.time), self._resume, timer=timer)
         yield

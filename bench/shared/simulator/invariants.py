@@ -1,7 +1,5 @@
 """The invariants of the simulation: rules for the reports of the sidecars that no fault may break."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Sequence
 from enum import StrEnum

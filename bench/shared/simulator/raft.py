@@ -6,8 +6,6 @@ majority. The leader copies its log to each follower that it reaches. Elections 
 so the winner counts as having each entry that was committed before.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 from bisect import bisect_left, bisect_right

@@ -1,7 +1,5 @@
 """The script of a simulation: the faults of the nodes, their hosts and their links."""
 
-from __future__ import annotations
-
 import itertools
 import math
 import os

@@ -4,8 +4,6 @@ The simulation creates the evidence that the real sources would: the stream of t
 the probes, and the reports of the other sidecars.
 """
 
-from __future__ import annotations
-
 import heapq
 import random
 from bisect import bisect_left, bisect_right

@@ -1,7 +1,5 @@
 """Sets of time spans, for example when a node was down."""
 
-from __future__ import annotations
-
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator

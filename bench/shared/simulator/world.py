@@ -4,8 +4,6 @@ Whether and when a packet arrives only depends on the seed, the direction, the k
 a change of the failure detector does not change the world.
 """
 
-from __future__ import annotations
-
 import itertools
 import math
 from collections.abc import Mapping

@@ -1,6 +1,6 @@
 module github.com/raft-exporter/raft-exporter/observer/cmd/raftnode
 
-go 1.24
+go 1.27
 
 require (
 	github.com/hashicorp/go-hclog v1.6.3
@@ -8,7 +8,7 @@ require (
 	github.com/hashicorp/raft v1.7.3
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1
 	github.com/raft-exporter/raft-exporter/observer v0.0.0
-	go.etcd.io/bbolt v1.4.3
+	go.etcd.io/bbolt v1.5.0
 )
 
 require (
@@ -20,7 +20,7 @@ require (
 	github.com/hashicorp/golang-lru v0.5.0 // indirect
 	github.com/mattn/go-colorable v0.1.12 // indirect
 	github.com/mattn/go-isatty v0.0.14 // indirect
-	golang.org/x/sys v0.29.0 // indirect
+	golang.org/x/sys v0.45.0 // indirect
 )
 
 replace github.com/raft-exporter/raft-exporter/observer => ../..

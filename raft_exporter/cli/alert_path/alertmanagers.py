@@ -5,8 +5,6 @@ as ``webhook``, for all alerts together. So this module compares those counters 
 a cluster of Alertmanagers, any one of the peers can send the notification.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Finds the Alertmanager settings that can lose, delay or multiply the notifications of raft-exporter."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from contextlib import suppress

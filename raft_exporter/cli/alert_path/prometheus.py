@@ -1,9 +1,7 @@
 """Queries Prometheus for ``test-alert``: the test alert, the loaded rules, and the scraped sidecars."""
 
-from __future__ import annotations
-
 import re
-from typing import Final, Generic, TypeVar
+from typing import Final
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -13,7 +11,6 @@ from raft_exporter.cli.alert_path.scraping import Target
 from raft_exporter.cli.alert_path.server import HttpServer
 from raft_exporter.health.checks.node import TEST_ALERT
 
-_T = TypeVar("_T")
 _ALERTS: Final = f'ALERTS{{alertname="{TEST_ALERT.alert}"}}'
 # If the target has its own label ``check``, Prometheus renames the sidecar's label to ``exported_check``.
 _RAISED: Final = " or ".join(
@@ -26,8 +23,8 @@ _RECORDED: Final = "cluster:raft_problem:active"
 """One of the recording rules of version 0.10.0. It shows that Prometheus has loaded them."""
 
 
-class _Answer(Struct, Generic[_T]):
-    data: _T
+class _Answer[T](Struct):
+    data: T
 
 
 class _Series(Struct):

@@ -3,8 +3,6 @@
 ``test-alert`` uses this to check the alerts that it does not send.
 """
 
-from __future__ import annotations
-
 import re
 import warnings
 from collections import Counter
@@ -159,7 +157,7 @@ def parse_routing(text: str) -> Routing | None:
     """Parse the YAML configuration that Alertmanager's API returns. None if parsing fails."""
     try:  # BaseLoader creates only texts, lists and dictionaries
         return msgspec.convert(yaml.load(text, yaml.BaseLoader), Routing, strict=False)  # noqa: S506 # nosec B506
-    except (yaml.YAMLError, msgspec.ValidationError, RecursionError):
+    except yaml.YAMLError, msgspec.ValidationError, RecursionError:
         return None
 
 

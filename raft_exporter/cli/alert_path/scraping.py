@@ -3,8 +3,6 @@
 The rules group the sidecars by those labels, so a missing or foreign sidecar can hide real alerts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -1,13 +1,11 @@
 """Requests to the HTTP API of Prometheus or Alertmanager."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
 from collections.abc import Mapping
 from http.client import responses
-from typing import Final, TypeVar
+from typing import Final
 
 import msgspec
 import requests
@@ -16,7 +14,6 @@ from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.system_cas import system_cas
 from raft_exporter.web.client import cause_of
 
-_T = TypeVar("_T")
 _TIMEOUT: Final = 5.0
 _BUNDLES: Final = ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE")
 """The environment variables with a CA bundle. requests ignores them if the caller passes its own CAs."""
@@ -47,7 +44,7 @@ class HttpServer:
             raise ClientError(f'{self.url}{path}: the answer is "{phrase}". Check {wrong}')
         return answer.text
 
-    def json(self, path: str, kind: type[_T], **query: str) -> _T:
+    def json[T](self, path: str, kind: type[T], **query: str) -> T:
         """Return the JSON document at a path."""
         try:
             return msgspec.json.decode(self.text(path, **query), type=kind)

@@ -1,7 +1,5 @@
 """Follows the tickets through the routes and inhibit rules of an Alertmanager, without sending one."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

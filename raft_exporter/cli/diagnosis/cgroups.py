@@ -4,8 +4,6 @@ A limit on a parent group, such as a systemd slice, applies too. So the function
 process's own up to the root. A file that is missing or can't be read counts as no limit.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The data comes from the running sidecar, or else the sidecar's configuration and database.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor

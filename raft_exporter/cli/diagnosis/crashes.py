@@ -1,7 +1,5 @@
 """Recognizes what a Go program prints when it crashes: one line with the reason, and then its stacks."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterable
 from typing import Final

@@ -3,8 +3,6 @@
 The sidecar's user may not read Raft's files on most hosts, so the command measures them itself.
 """
 
-from __future__ import annotations
-
 import os
 import stat
 from collections import Counter
@@ -86,7 +84,7 @@ def _allocated(path: Path, device: int) -> int:
             return 0
         if stat.S_ISDIR(found.st_mode):
             return sum(_allocated(each, device) for each in raft_entries(path))
-    except (FileNotFoundError, NotADirectoryError):
+    except FileNotFoundError, NotADirectoryError:
         return 0
     return found.st_blocks * 512
 

@@ -1,7 +1,5 @@
 """Collects the evidence for ``doctor``, and decides what of it to show."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -3,8 +3,6 @@
 This module names the files that have changed, but shows nothing of their content.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import os
 import re

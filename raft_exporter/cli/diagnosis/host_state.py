@@ -1,7 +1,5 @@
 """Reads from /proc what is unusual about this host: a faulty data disk, or a lack of I/O, memory or CPU."""
 
-from __future__ import annotations
-
 import re
 import time
 from collections.abc import Iterator, Sequence

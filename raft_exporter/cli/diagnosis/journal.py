@@ -1,7 +1,5 @@
 """Reads systemd's journal, across reboots."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import islice

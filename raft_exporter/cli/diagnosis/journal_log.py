@@ -1,7 +1,5 @@
 """Reads a server log from the journal: its end, and the lines around a few earlier moments."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import time

@@ -1,7 +1,5 @@
 """The line of ``doctor`` about the load on the leader, while writes are slow or fail."""
 
-from __future__ import annotations
-
 from contextlib import suppress
 
 from raft_exporter.runtime.errors import ClientError

@@ -1,7 +1,5 @@
 """Reads a server log from a file or from standard input, in limited time and memory."""
 
-from __future__ import annotations
-
 import codecs
 import os
 import re

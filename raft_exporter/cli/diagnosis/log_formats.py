@@ -4,8 +4,6 @@ A log reaches ``doctor`` through journalctl, syslog, kubectl, Docker or the kube
 prefix before the server's line, or wraps it in JSON. The server itself can also write JSON.
 """
 
-from __future__ import annotations
-
 import re
 import time
 from contextlib import suppress

@@ -1,7 +1,5 @@
 """Selects the lines of a server log that can show a cause."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence

@@ -1,7 +1,5 @@
 """The part of ``doctor`` that shows the server log. On one screen, it has the lines that matter most."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby

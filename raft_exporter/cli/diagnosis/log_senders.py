@@ -1,7 +1,5 @@
 """Separates the monitored server's lines from those of other programs, in a log such as the host's syslog."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from pathlib import Path

@@ -4,8 +4,6 @@ All figures come from the kernel's statistics in /proc and /sys. The measurement
 data disk. ``process_lines.py`` decides which of the figures are unusual.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import time

@@ -3,8 +3,6 @@
 The servers write these lines at the level INFO, so a search for errors misses them.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from typing import Final

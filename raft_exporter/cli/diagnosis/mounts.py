@@ -1,7 +1,5 @@
 """Reads the mounts of this host from /proc, without touching a disk that may hang."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from contextlib import suppress

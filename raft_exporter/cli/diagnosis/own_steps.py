@@ -4,8 +4,6 @@ The advice is written for a notification, such as "Run raft-exporter doctor on n
 reader has just done that.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Set
 from functools import partial

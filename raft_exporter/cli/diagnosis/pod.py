@@ -1,7 +1,5 @@
 """What ``doctor`` says in a Kubernetes pod, where it can read neither the journal nor the server's log."""
 
-from __future__ import annotations
-
 import shlex
 from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path

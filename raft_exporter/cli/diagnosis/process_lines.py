@@ -4,8 +4,6 @@ Each line is a measurement, and names no culprit. A figure that is normal gets n
 the leader's load, which a starting server does not get, there are at most five.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path, PurePath

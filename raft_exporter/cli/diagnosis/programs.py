@@ -1,27 +1,24 @@
 """Runs a program of the host, or a function that can block, for a limited time."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 from contextlib import suppress
-from typing import Final, TypeVar
+from typing import Final
 
 TIMEOUT: Final = 4.0
 """Seconds after which a program is killed, unless the caller sets another timeout."""
 _LONGEST_LINE: Final = 1 << 20
-_T = TypeVar("_T")
 
 
-def within(seconds: float, function: Callable[[], _T]) -> _T:
+def within[T](seconds: float, function: Callable[[], T]) -> T:
     """Return the result of ``function``. TimeoutError if it needs more than ``seconds``.
 
     A system call blocks on a hung disk. So the function runs in a thread that does not delay the exit.
     """
-    result: Future[_T] = Future()
+    result: Future[T] = Future()
 
     def run() -> None:
         try:

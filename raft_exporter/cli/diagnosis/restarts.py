@@ -1,7 +1,5 @@
 """When the server has started, and how it has ended, according to the journal."""
 
-from __future__ import annotations
-
 import re
 import signal
 from collections.abc import Iterator, Sequence

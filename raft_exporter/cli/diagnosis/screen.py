@@ -1,7 +1,5 @@
 """Prints the sections of ``doctor``, and measures how much of one screen they leave for the log."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, TypeAlias
 

@@ -1,7 +1,5 @@
 """The first two parts of the output of ``doctor``: what is wrong, and what has changed lately."""
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """Finds the server on this host: its systemd units, and its process."""
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator, Mapping, Sequence

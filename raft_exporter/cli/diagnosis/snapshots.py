@@ -4,8 +4,6 @@ The sidecar opens a ticket for these signs. But its user often can't enter the s
 and the commands that allow a restart look too, with the operator's rights.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from contextlib import suppress
 

@@ -4,8 +4,6 @@ The members come from the autopilot. If the cluster has no leader, they come fro
 configuration.
 """
 
-from __future__ import annotations
-
 import asyncio
 from contextlib import suppress
 from http import HTTPStatus

@@ -1,7 +1,5 @@
 """What the servers of a cluster report about its members, in the same form for each system."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

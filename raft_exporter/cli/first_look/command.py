@@ -1,7 +1,5 @@
 """The output of ``status --node``."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

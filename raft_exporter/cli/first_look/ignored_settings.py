@@ -4,8 +4,6 @@ They explain why ``status --node`` can fail in a shell where ``vault status`` wo
 shown, because their values can be secrets.
 """
 
-from __future__ import annotations
-
 import os
 import re
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Asks a server with the token and the TLS settings of the shell. It sends only GET requests."""
 
-from __future__ import annotations
-
 import asyncio
 import os
 import re

@@ -1,7 +1,5 @@
 """Decides whether the shell's token may be sent to a URL, and explains what to set if a token is needed."""
 
-from __future__ import annotations
-
 import ipaddress
 import os
 from contextlib import suppress

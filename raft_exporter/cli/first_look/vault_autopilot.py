@@ -1,7 +1,5 @@
 """Asks Vault or OpenBao for its members. Only the active server can report them."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -3,8 +3,6 @@
 The checks cover the cluster's identity, the sidecar's token and its client certificate.
 """
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import suppress

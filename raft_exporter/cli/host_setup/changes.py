@@ -1,7 +1,5 @@
 """The changes that a host needs, in an order in which ``setup`` can run again after any failure."""
 
-from __future__ import annotations
-
 import grp
 import os
 import pwd

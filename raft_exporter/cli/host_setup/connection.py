@@ -3,8 +3,6 @@
 They use no proxy and follow no redirect, so a token reaches no other host.
 """
 
-from __future__ import annotations
-
 import http.client
 import json
 import socket

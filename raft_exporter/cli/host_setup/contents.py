@@ -1,7 +1,5 @@
 """Decides the content of each file of a sidecar: the existing one, the given one, or a new secret."""
 
-from __future__ import annotations
-
 import secrets
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass

@@ -1,7 +1,5 @@
 """Reads and writes the secrets and TLS files of a sidecar. Each write is atomic."""
 
-from __future__ import annotations
-
 import codecs
 import glob
 import os

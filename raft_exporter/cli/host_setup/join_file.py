@@ -3,8 +3,6 @@
 The file is JSON, and must be kept secret.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Annotated, Final
@@ -58,7 +56,7 @@ def read_join_file(path: Path) -> dict[str, SharedSettings]:
     fault = SetupError(f"{path}: expected a complete join file, as raft-exporter setup --export writes it")
     try:
         systems = msgspec.json.decode(read_text(path), type=_JoinFile).raft_exporter_join
-    except (msgspec.DecodeError, RecursionError):
+    except msgspec.DecodeError, RecursionError:
         raise fault from None
     for each in systems.values():
         if not set(OWN_SECRETS) <= each.files.keys() <= set(FILE_NAMES) or not all(

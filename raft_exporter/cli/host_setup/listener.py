@@ -3,8 +3,6 @@
 The requests of this module carry no token.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import re
 import ssl

@@ -1,7 +1,5 @@
 """What ``setup`` prints at its end: the result of ``doctor``, and the steps on other hosts."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import time

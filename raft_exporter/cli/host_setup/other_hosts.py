@@ -1,7 +1,5 @@
 """Finds the sidecars that the other members of a cluster already have."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress

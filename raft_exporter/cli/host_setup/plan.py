@@ -3,8 +3,6 @@
 Planning changes nothing on the host or in the cluster.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress

@@ -3,8 +3,6 @@
 The other TLS files of ``setup``, such as ``ca.pem``, are for the connection to the server's API.
 """
 
-from __future__ import annotations
-
 import socket
 from collections.abc import Iterator, Mapping
 from contextlib import suppress

@@ -4,8 +4,6 @@ A running process shows where it listens and where its data is, whatever the for
 API can't be used for that, because a Vault standby reports the settings of the active server.
 """
 
-from __future__ import annotations
-
 import ipaddress
 import os
 import re

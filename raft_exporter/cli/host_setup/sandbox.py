@@ -3,8 +3,6 @@
 The unit has its own user, and hides some folders. So the check runs in a temporary unit like it.
 """
 
-from __future__ import annotations
-
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path

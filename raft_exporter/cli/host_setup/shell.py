@@ -3,8 +3,6 @@
 ``setup`` needs them to create the sidecar's policy and token.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 from pathlib import Path

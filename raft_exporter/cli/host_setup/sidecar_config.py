@@ -1,7 +1,5 @@
 """The configuration file that ``setup`` writes."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Collection

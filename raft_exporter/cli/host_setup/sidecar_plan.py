@@ -1,7 +1,5 @@
 """What the user gives to ``setup``, and what it decides for one sidecar."""
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path

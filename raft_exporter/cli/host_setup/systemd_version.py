@@ -1,7 +1,5 @@
 """Warns if the systemd of this host is older than the version for which the unit is written."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterator

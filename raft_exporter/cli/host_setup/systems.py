@@ -1,7 +1,5 @@
 """What ``setup`` asks each system, and how it creates the policy and the token."""
 
-from __future__ import annotations
-
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Mapping

@@ -4,8 +4,6 @@ The checks use a TLS handshake in memory, so they accept exactly what the other 
 Prometheus uses Go's TLS client, which accepts less.
 """
 
-from __future__ import annotations
-
 import codecs
 import re
 import ssl
@@ -14,7 +12,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, TypeVar
+from typing import Final
 
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, read_pem
 from raft_exporter.cluster.evidence import Sign
@@ -25,8 +23,6 @@ from raft_exporter.runtime.errors import NodeError, SetupError, system_reason
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources import certificate_files
 from raft_exporter.sources.tls import sign_of, tls_context, verified_chain
-
-_T = TypeVar("_T")
 
 CERT_FILE: Final = "tls.crt"
 KEY_FILE: Final = "tls.key"
@@ -162,7 +158,7 @@ def _verified_chain(folder: Path, authorities: str) -> bytes:
     return b""
 
 
-def _parsed(parse: Callable[[bytes], _T], path: Path, text: str) -> _T:
+def _parsed[T](parse: Callable[[bytes], T], path: Path, text: str) -> T:
     try:
         return parse(text.encode())
     except ValueError as error:

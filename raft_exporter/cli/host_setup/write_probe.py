@@ -4,8 +4,6 @@ The policy of the sidecar's token must allow the probe's request. An existing co
 the key ``node.api.write_probe``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 
 from raft_exporter.cli.host_setup import shell

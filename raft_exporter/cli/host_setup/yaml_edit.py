@@ -1,7 +1,5 @@
 """Sets keys in the text of a YAML file, and keeps the user's comments and layout."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping, Sequence
 from contextlib import suppress

@@ -7,12 +7,10 @@ The operator names the members that are lost for good. A stopped member that is 
 A member that runs without data is never a survivor.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.quorum import majority
@@ -54,9 +52,6 @@ class PlannedMember(Protocol):
     def process_runs(self) -> bool | None: ...  # noqa: D102
 
 
-_M = TypeVar("_M", bound=PlannedMember)
-
-
 class Remedy(Enum):
     """What the operator has to do to get a working cluster."""
 
@@ -83,21 +78,21 @@ class Remedy(Enum):
 
 
 @dataclass(frozen=True)
-class RecoveryPlan(Generic[_M]):
+class RecoveryPlan[M: PlannedMember]:
     """Which members the recovered cluster has, and which entries of the log it may lack."""
 
     remedy: Remedy
-    survivors: tuple[_M, ...]
+    survivors: tuple[M, ...]
     """The members that have their data: running, sealed or stopped."""
-    lost: tuple[_M, ...]
-    empty: tuple[_M, ...]
+    lost: tuple[M, ...]
+    empty: tuple[M, ...]
     """The members that run without data, unless the operator has named them as lost."""
-    unclear: tuple[_M, ...]
+    unclear: tuple[M, ...]
     """The members whose fate is unknown: the sidecar can't tell whether they run or are stopped.
 
     A member that the operator has named as lost is in ``lost`` instead.
     """
-    voters: tuple[_M, ...]
+    voters: tuple[M, ...]
     """The survivors that vote after the recovery. If only non-voters remain, they all do."""
     missing_voters: int
     """The number of lost voters that have to return for a quorum."""
@@ -109,9 +104,9 @@ class RecoveryPlan(Generic[_M]):
     """
 
 
-def plan_recovery(
-    members: Iterable[_M], lost: Collection[str] = (), *, blocked: bool, works: bool
-) -> RecoveryPlan[_M]:
+def plan_recovery[M: PlannedMember](
+    members: Iterable[M], lost: Collection[str] = (), *, blocked: bool, works: bool
+) -> RecoveryPlan[M]:
     """Plan the recovery of a cluster without the members whose ids are in ``lost``.
 
     ``blocked`` is whether the sidecars' agreed verdict has a problem that may stop writes. ``works`` is
@@ -149,7 +144,7 @@ def may_be_blocked(checks: Iterable[str], *, lost_or_alone: bool) -> bool:
     return lost_or_alone or not ABOUT_WRITES.isdisjoint(checks)
 
 
-def _lost_by_default(members: Sequence[_M]) -> list[_M]:
+def _lost_by_default[M: PlannedMember](members: Sequence[M]) -> list[M]:
     """Return the members that count as lost if the operator names none.
 
     If some members run, and all others are known to be stopped, the stopped ones count as lost. In any other
@@ -204,11 +199,11 @@ def is_stopped(member: PlannedMember) -> bool:
     return member.judged_state is State.OFFLINE and member.process_runs is False and not member.sealed
 
 
-def _voters(members: Iterable[_M]) -> list[_M]:
+def _voters[M: PlannedMember](members: Iterable[M]) -> list[M]:
     return [member for member in members if member.suffrage is Suffrage.VOTER]
 
 
-def _able_to_vote(members: Iterable[_M]) -> list[_M]:
+def _able_to_vote[M: PlannedMember](members: Iterable[M]) -> list[M]:
     """Return the voters, except those that their own Raft configuration does not list."""
     return [voter for voter in _voters(members) if not voter.is_unlisted]
 

@@ -4,8 +4,6 @@ The restart of a voter that works needs the proofs in ``restart_proofs.py``. If 
 no, with the reasons. This module decides which proofs apply, and whose turn it is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

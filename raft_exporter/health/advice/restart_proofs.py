@@ -4,8 +4,6 @@ Each proof is a function that yields nothing if the proof holds, and otherwise t
 docs/operations.md has the same list for users, under "What a yes proves".
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 

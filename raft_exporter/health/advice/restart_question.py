@@ -1,7 +1,5 @@
 """The question whether one member may be restarted now, with all the evidence that its answer may use."""
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final

@@ -4,8 +4,6 @@ A voter is part of that proof if it counts now, has kept up for a while, has no 
 connections from the others, and has the proofs of ``voter_proofs.py``. ``restart_proofs.py`` has the rest.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 

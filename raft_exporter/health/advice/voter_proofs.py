@@ -5,8 +5,6 @@ proof: in an idle cluster, a hung disk shows none. If the program, the settings 
 give a proof, the voter counts, and the answer names the assumption.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Collection, Iterator
 from enum import Enum

@@ -1,7 +1,5 @@
 """Collects the input for one update of the open alerts: the problems, and what the others have told."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 

@@ -4,8 +4,6 @@ The status page, the commands and the dashboards all show this effect first. Onl
 effect, so that they all show the same one.
 """
 
-from __future__ import annotations
-
 from collections.abc import Set
 from enum import StrEnum
 from typing import Final

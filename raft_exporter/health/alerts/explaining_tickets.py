@@ -5,8 +5,6 @@ more, such as that the missing voter has a full disk, ``notifications.py`` puts 
 page.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from typing import Final
 

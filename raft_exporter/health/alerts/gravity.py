@@ -4,8 +4,6 @@ The alerts are rows of the type ``Told``, so the answers are the same for this s
 in a report. ``open_alerts.py`` adds the times.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from raft_exporter.cluster.evidence import Told

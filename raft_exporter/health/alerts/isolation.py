@@ -5,8 +5,6 @@ whether its own node is cut off. So ``notifications.py`` turns the isolation int
 quorum, which Prometheus confirms or overrules.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.quorum import majority

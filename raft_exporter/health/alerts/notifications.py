@@ -8,8 +8,6 @@ Each sidecar writes the texts itself, because a report has only the names of che
 from another host reaches a notification.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence, Set
 from typing import Final, NamedTuple
 

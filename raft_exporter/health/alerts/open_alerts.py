@@ -19,8 +19,6 @@ the milder alerts. These must not be held, or they would be sent after the repai
 docs/development/architecture.md has an example, under "The life of an alert".
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Sequence
 from math import inf
 from typing import Final

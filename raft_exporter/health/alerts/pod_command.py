@@ -5,8 +5,6 @@ does what the advice says. The choice needs no access to the Kubernetes API: the
 namespace, and each member's host name is the name of its pod.
 """
 
-from __future__ import annotations
-
 import re
 from typing import Final
 

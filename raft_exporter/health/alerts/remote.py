@@ -4,8 +4,6 @@ All its probes then fail, and its findings would blame a cluster that works. The
 ``notifications.py`` and ``status.py`` replace their texts with the advice to move the sidecar.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.state import ClusterState

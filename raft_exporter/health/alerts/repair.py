@@ -5,8 +5,6 @@ But such an old sample would keep an alert open for minutes after the repair, an
 So the rules ignore old samples while another sidecar reports a repair.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 from enum import IntEnum
 from math import inf

@@ -6,8 +6,6 @@ in a separate label while it holds the series, and receivers show it only for a 
 The length of an outage comes from the record of writes.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

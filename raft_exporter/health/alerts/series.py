@@ -3,8 +3,6 @@
 The metrics and the direct alerts to Alertmanager both read these series. ``weight.py`` explains their value.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace

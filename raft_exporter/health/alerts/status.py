@@ -5,8 +5,6 @@
 ``health`` and the views show the result.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final, NamedTuple, Protocol
 

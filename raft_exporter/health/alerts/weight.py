@@ -12,8 +12,6 @@ For example, 4.4 comes from a sidecar that has the reports of most voters, has f
 knows its cause. 4.06 comes from such a sidecar after the problem has ended, and writes work again.
 """
 
-from __future__ import annotations
-
 from enum import Enum
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ The level is exported as ``raft_cluster_witness``, and is the whole part of the 
 The rules compare the sidecars by it: one that knows more overrules the suspicion of one that knows less.
 """
 
-from __future__ import annotations
-
 from enum import IntEnum
 
 from raft_exporter.cluster.quorum import majority

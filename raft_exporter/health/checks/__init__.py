@@ -4,8 +4,6 @@ A check is a condition on the evidence of one sidecar, with its texts and its al
 runs the checks. The alert rules, metrics, API, status page and commands are made from this list.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.health.checks import (

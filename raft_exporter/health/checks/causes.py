@@ -4,8 +4,6 @@ This module has the causes that several checks share, and the functions that cho
 report carries only the name of a cause, and each sidecar makes the texts from these templates.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

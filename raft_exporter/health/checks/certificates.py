@@ -3,8 +3,6 @@
 The certificates of the servers have their own check, in ``members.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from typing import Final
 

@@ -5,8 +5,6 @@ A :class:`HealthCheck` describes one kind of problem. Its condition reads a :cla
 A :class:`Need` is evidence without which a check can't detect its problem.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto

@@ -7,8 +7,6 @@ The findings belong to two checks. ``peer_unreachable`` (``members.py``) is the 
 connections. ``leader_unresponsive`` (``leader.py``) is the page if most servers can't reach the leader.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -1,7 +1,5 @@
 """The check for committed writes that are missing. ``cluster/history.py`` finds and keeps the loss."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

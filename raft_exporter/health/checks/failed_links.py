@@ -6,8 +6,6 @@ direction and the port (``voters/link_diagnosis.py``). It never removes or delay
 voter that can't open connections, if the next election can depend on that voter.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import chain

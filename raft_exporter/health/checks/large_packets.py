@@ -5,8 +5,6 @@ so do the reports of its sidecar. A server that does one handshake at a time the
 either. So healthy servers look hung, and the usual advice would be to restart them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final

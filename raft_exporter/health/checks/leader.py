@@ -1,7 +1,5 @@
 """The checks of the leader: the cluster has none, or the leader accepts no writes. Each of them pages."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain, islice
 from typing import Final

@@ -3,8 +3,6 @@
 ``failed_links.py`` puts them into the findings.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Set
 
 from raft_exporter.cluster.names import listed

@@ -4,8 +4,6 @@ All of them are warnings, and open a ticket. If such a problem uses up the failu
 a check in ``quorum.py`` or ``leader.py`` pages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator
 from math import inf
 from typing import Final

@@ -5,8 +5,6 @@ without a result, so that the sidecar does not vote on it. ``doctor`` shows the 
 to add the data source.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 No other sidecar can detect these problems, so the report of this one is enough for an alert.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -4,8 +4,6 @@ Each of them pages. ``quorum_lost`` and ``quorum_at_risk`` count the voters that
 (``health/voters``), and take the cause of each missing voter from ``causes.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Final

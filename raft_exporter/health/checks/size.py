@@ -4,8 +4,6 @@ The roster (``cluster/roster.py``) says how many voters there should be. The che
 ``members.py``.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Sequence
 from math import inf
 from typing import Final

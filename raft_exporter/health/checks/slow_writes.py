@@ -3,8 +3,6 @@
 Two measurements can raise the check: the latency of the write probes, and the leader's commit times.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from math import inf
 from typing import Final

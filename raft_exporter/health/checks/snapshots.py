@@ -4,8 +4,6 @@ They are causes of the tickets ``log_growing`` and ``disk_full_soon`` in ``node.
 refuses the restart of such a node.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding

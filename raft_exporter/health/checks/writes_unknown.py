@@ -4,8 +4,6 @@ Either no sidecar can see a leader, or nothing shows that the leader commits, or
 speak for the cluster.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain, islice
 from typing import Final

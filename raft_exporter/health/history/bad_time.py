@@ -4,8 +4,6 @@ Each health check has a clock of its own, and a fault can stay below all of them
 22 s of each minute: no outage is long enough to page. This window is the last resort for such faults.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final
 

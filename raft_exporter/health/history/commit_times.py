@@ -4,8 +4,6 @@
 periods, and compares the mean commit time of each period with the usual one.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final
 

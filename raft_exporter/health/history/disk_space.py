@@ -1,7 +1,5 @@
 """Whether the node's disk is nearly full, or will be full soon at the rate at which it fills up."""
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Sequence
 from itertools import pairwise

@@ -5,8 +5,6 @@ module adds up the time without a leader until one has lasted. ``trends.py`` fee
 it.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.leadership import Leadership

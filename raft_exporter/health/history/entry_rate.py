@@ -3,8 +3,6 @@
 A rate by itself says nothing: 100 entries a second are a flood for one cluster, and normal for another.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final
 

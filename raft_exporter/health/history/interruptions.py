@@ -5,8 +5,6 @@ are slow. Each one can be too short for any other check, as with an overloaded l
 then pauses for 7 s. ``no_leader`` pages if they recur.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from math import inf
 from typing import Final

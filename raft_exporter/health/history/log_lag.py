@@ -5,8 +5,6 @@ lacks. ``trends.py`` feeds :class:`LogHistory`. The assessment of the voters, th
 the restart advice read it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Collection, Iterator
 from itertools import groupby, pairwise

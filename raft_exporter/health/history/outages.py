@@ -4,8 +4,6 @@ One outage can consist of several problems. For example, two hosts fail, and ret
 finds the lost quorum twice, although no write has worked in between. And one alert can cover two outages.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -3,8 +3,6 @@
 The proofs go into the report. ``advice/voter_proofs.py`` weighs them.
 """
 
-from __future__ import annotations
-
 from raft_exporter.cluster.evidence import NodeStatus, ReportedProofs, Role, WriteProbeState
 from raft_exporter.cluster.member import Member, age
 from raft_exporter.cluster.node import Node

@@ -4,8 +4,6 @@ Each sidecar probes only its own server, and reports the result. This module dec
 speak for the cluster, and whether they are enough to show an outage.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@ The other sidecars measure that too, but each starts from zero when it restarts.
 count, so that a node which has long failed to rejoin gets no additional time to rejoin.
 """
 
-from __future__ import annotations
-
 
 class Rejoin:
     """Counts the seconds in which only this node has no leader, in ``missed_leader_for``.

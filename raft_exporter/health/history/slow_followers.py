@@ -5,8 +5,6 @@ moment between two batches. This module therefore adds up the seconds in which a
 ``trends.py`` feeds :class:`SlowFollowers`, and the check ``follower_lagging`` reads it.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final, NamedTuple
 

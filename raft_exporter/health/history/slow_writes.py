@@ -4,8 +4,6 @@
 also makes writes slow, so this module counts the slow seconds in a window.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from typing import Final, NamedTuple
 

@@ -4,8 +4,6 @@
 advice gets its results as signs in the reports.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable
 
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus

@@ -1,7 +1,5 @@
 """Whether the node's state machine (FSM) applies the committed entries that wait in its queue."""
 
-from __future__ import annotations
-
 
 class ApplyProgress:
     """Finds out since when the state machine has applied nothing, although entries wait for it."""

@@ -3,8 +3,6 @@
 Each sidecar reports these times, so that a ticket about slow writes can say where the time goes.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Mapping
 from typing import Final

@@ -4,8 +4,6 @@
 here. This is the only module of its folder that reads the cluster state.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from math import inf
 from typing import Final

@@ -4,8 +4,6 @@
 ``writes_unknown``.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.states import NEVER

@@ -4,8 +4,6 @@ The check for frequent leader changes uses this, because a rolling restart can c
 voter.
 """
 
-from __future__ import annotations
-
 
 class VoterCounts:
     """Remembers when the cluster last had each number of voters."""

@@ -5,8 +5,6 @@ observer have measured. For all other times, the answer is unknown. The database
 :func:`impact` combines those of all sidecars.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple, TypeAlias

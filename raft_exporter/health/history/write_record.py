@@ -5,8 +5,6 @@ health checks run, and the complete entry after the sidecars' verdict. The pages
 restart advice, the resolved message, the metrics and ``report`` only read the record, so they can't disagree.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Iterable
 from math import inf

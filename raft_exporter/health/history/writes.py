@@ -4,8 +4,6 @@ An entry has two parts. The measurement comes from the write probes. The inferen
 evidence, such as leaders, logs and ports. :meth:`Writes.of` is the only place that weighs the two.
 """
 
-from __future__ import annotations
-
 from enum import StrEnum
 from math import inf
 from typing import Final

@@ -4,8 +4,6 @@ The sources read the certificate of the node's API, and the sidecar's own TLS fi
 these expire, and can name a new certificate as the reason why a node has no leader.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Formats durations for the texts of alerts and problems."""
 
-from __future__ import annotations
-
 from math import ceil
 
 

@@ -4,8 +4,6 @@ For example, the sealed server of a new pod does not report its id. The other si
 that they expect at that address (``sources/sidecars/introductions.py``).
 """
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 

@@ -4,8 +4,6 @@ The health checks name no system. Their texts have placeholders instead, which `
 :class:`Profile` of the node's system.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

@@ -3,8 +3,6 @@
 ``sidecar.py`` collects this for the health checks, which read it beside the cluster state.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 from typing import Final
 

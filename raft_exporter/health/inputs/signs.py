@@ -4,8 +4,6 @@ A sign is an observation that shows a cause, such as a failed DNS lookup (``Sign
 ``cluster/evidence.py``). The health checks, the restart advice and ``doctor`` all read this one table.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 from typing import Final
 

@@ -1,7 +1,5 @@
 """What the folder of a server's snapshots shows. ``sources/disk.py`` reads it."""
 
-from __future__ import annotations
-
 from msgspec import Struct
 
 

@@ -3,8 +3,6 @@
 For example, ``{member} {is} sealed. {unseal}`` becomes "n2 is sealed. Unseal n2.".
 """
 
-from __future__ import annotations
-
 import re
 import shlex
 from collections.abc import Callable, Collection, Mapping, Sequence

@@ -4,8 +4,6 @@
 states of all sidecars into an answer about the cluster.
 """
 
-from __future__ import annotations
-
 from functools import partial
 from typing import Final
 

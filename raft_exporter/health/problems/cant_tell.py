@@ -5,8 +5,6 @@ the sidecar has just started, or has lost the data source that showed the proble
 what it can't tell, and ``verdict/ballot.py`` reads that list.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final
 

@@ -8,8 +8,6 @@ Notifications do not wait. They use ``Problem.latest``, because the step for the
 already.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 
 from raft_exporter.health.checks.check import SETTLES_IN, CheckInput, Key

@@ -4,8 +4,6 @@ The views group the problems of one incident by this table. An open alert covers
 problem explains (``alerts/gravity.py``).
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Iterable, Sequence
 from enum import Enum, auto
 from typing import Final, NamedTuple

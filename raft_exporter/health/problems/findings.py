@@ -5,8 +5,6 @@ pending at first, and fires after its ``raise_after``. It ends when its conditio
 HeartbeatTimeout. The result goes into the sidecar's report, and from there into the vote.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -4,8 +4,6 @@ One incident often causes several problems. The views show the most urgent one, 
 below it.
 """
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final

@@ -1,7 +1,5 @@
 """The record of one problem. Checks, vote, ledger, advice and views all use this type."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
 

@@ -5,8 +5,6 @@ found the problem itself, and then sends that sidecar's text. So each sidecar ad
 ``findings.py`` feeds :class:`RelayedProblems`, and ``verdict.py`` passes each agreed problem through it.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from itertools import chain, product
 from typing import TypeAlias

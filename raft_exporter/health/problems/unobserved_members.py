@@ -4,8 +4,6 @@ A member can look online although its main loop hangs, or although it has no con
 sidecar lists such members in its report, so that the report does not resolve their problems.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Final
 

@@ -3,8 +3,6 @@
 ``vote.py`` counts these ballots to decide whether a problem fires, and whether it has ended.
 """
 
-from __future__ import annotations
-
 from enum import Enum, auto
 
 from raft_exporter.cluster.reports import ReceivedReport

@@ -4,8 +4,6 @@
 record of writes. If only a real write can show a fault, the remedy is the write probe, and no rule here.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 from typing import Final

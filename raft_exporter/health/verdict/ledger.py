@@ -7,8 +7,6 @@ then n2's sidecar stops: no report has the problem, but no report shows free spa
 ``verdict.py`` asks the ledger for the unverified problems. The pipeline then enters the new verdict.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Set
 from typing import Final
 

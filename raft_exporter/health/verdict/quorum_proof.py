@@ -6,8 +6,6 @@ record of writes carries the answer to all texts and views. The answer removes a
 next election would fail.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.quorum import majority

@@ -4,8 +4,6 @@ The verdict has the leader, the quorum, the problems, and whether writes work. :
 vote and the ledger. The verdict has only facts: ``alerts/notifications.py`` adds mutes and texts later.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Mapping
 from typing import Final
 

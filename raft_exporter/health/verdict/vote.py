@@ -4,8 +4,6 @@ The input is the latest report of each sidecar, and ``verdict.py`` reads the res
 counts like any other, so sidecars that have the same reports get the same result.
 """
 
-from __future__ import annotations
-
 from collections import Counter, defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property, lru_cache

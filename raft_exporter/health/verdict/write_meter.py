@@ -4,8 +4,6 @@ The verdict confirms an outage late, and ends it late. These measurements have n
 prefers them. The pipeline feeds the meter with the node's status, and the record of writes keeps the result.
 """
 
-from __future__ import annotations
-
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.evidence import NodeStatus, Role

@@ -5,8 +5,6 @@ signs into its report, and uses those of all others too. All sidecars then name 
 alerts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Set
 from typing import TypeAlias
 

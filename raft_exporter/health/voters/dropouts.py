@@ -7,8 +7,6 @@ could not rely on a voter, and puts them into its report. The restart advice rea
 A gap is either a restart or a dropout. A restart is routine, so it costs only a few seconds.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from math import ceil
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """The quorum and the failure tolerance, which follow from the voters that the cluster can rely on."""
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec import Struct

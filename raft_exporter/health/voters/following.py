@@ -5,8 +5,6 @@ certificate. ``standing.py`` counts a voter that does not follow the leader as m
 is.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

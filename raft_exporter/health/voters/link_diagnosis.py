@@ -7,8 +7,6 @@ only the link from n1 to n2 fails, both ends explain it, so the diagnosis has th
 ``checks/failed_links.py`` puts the diagnosis into the notifications.
 """
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Callable, Mapping, Set
 from typing import NamedTuple, TypeAlias

@@ -5,8 +5,6 @@ But if the leader fails, a candidate needs that link to collect votes. ``quorum_
 decide whether such a link pages.
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Set
 from typing import TypeAlias
 

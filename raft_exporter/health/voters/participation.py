@@ -5,8 +5,6 @@ sidecar's probes while the member keeps storing entries. ``standing.py`` uses th
 voter does not count as lost.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.evidence import Suffrage

@@ -6,8 +6,6 @@ The failure tolerance and the checks about the quorum follow from the standings.
 docs/development/architecture.md has the table, under "The assessment".
 """
 
-from __future__ import annotations
-
 from collections.abc import Collection, Mapping
 from enum import StrEnum, auto
 from typing import Final

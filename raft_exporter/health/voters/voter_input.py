@@ -3,8 +3,6 @@
 No other module in ``voters`` reads the cluster state directly.
 """
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 
 from msgspec import Struct

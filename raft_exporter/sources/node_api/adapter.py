@@ -5,15 +5,13 @@ requests and returns the evidence. The class attributes describe the system to t
 to the generators of the docs.
 """
 
-from __future__ import annotations
-
 import asyncio
 import base64
 from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from enum import StrEnum
 from http import HTTPStatus
-from typing import ClassVar, Final, NamedTuple, TypeVar
+from typing import ClassVar, Final, NamedTuple
 
 import msgspec
 from msgspec.json import Decoder
@@ -74,7 +72,6 @@ OF_WRITE_PROBE: Final = (
     "raft_cluster_writes_blocked_seconds_total",
 )
 
-_T = TypeVar("_T")
 _Lasting = NodeIdentity | Configuration | ServerOpinion
 Leadership = tuple[object, ...]
 """Values that change when a node gets another leader, such as its address. Empty without a leader."""
@@ -353,7 +350,7 @@ class Adapter(ABC):
         try:
             async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
                 answer = await api.get(self.whoami_path)
-        except (TimeoutError, NodeError):
+        except TimeoutError, NodeError:
             return None
         # Nomad answers an expired token with status 500, and with an error that contains the word "token".
         if answer.status == 403 or (answer.status == 500 and b"token" in answer.body[:1024]):
@@ -453,7 +450,7 @@ class ChangeFilter:
         return changed
 
 
-async def read(api: Api, path: str, decoder: Decoder[_T], *, types: Collection[str] = _JSON) -> _T:
+async def read[T](api: Api, path: str, decoder: Decoder[T], *, types: Collection[str] = _JSON) -> T:
     """Request a path and decode the JSON response.
 
     NodeError if that fails. Its message has no text from the response, since that can contain the token.
@@ -481,7 +478,7 @@ def basic_authentication(token: Secret | None) -> dict[str, str]:
     return {"Authorization": "Basic " + base64.b64encode(token.reveal().encode()).decode()}
 
 
-def decode(name: str, answer: HttpAnswer, decoder: Decoder[_T]) -> _T:
+def decode[T](name: str, answer: HttpAnswer, decoder: Decoder[T]) -> T:
     """Decode a JSON response. NodeError if it is too large or not valid."""
     if len(answer.body) > MAX_JSON:
         raise NodeError("too_large", f"{name}: expected at most {MAX_JSON} bytes of JSON, got more")

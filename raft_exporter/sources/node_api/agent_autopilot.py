@@ -6,8 +6,6 @@ to the nanosecond, so new statistics always differ from old ones. The sidecar th
 with the previous one.
 """
 
-from __future__ import annotations
-
 from contextlib import suppress
 from http import HTTPStatus
 from typing import Annotated, Final

@@ -5,8 +5,6 @@ the followers open those for forwarding. So a firewall that blocks only one dire
 forwarding.
 """
 
-from __future__ import annotations
-
 from http import HTTPStatus
 from typing import Final
 

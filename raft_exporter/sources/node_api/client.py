@@ -4,8 +4,6 @@ All responses are limited in time and size. The client does not follow redirects
 node itself counts.
 """
 
-from __future__ import annotations
-
 import asyncio
 import copy
 import logging
@@ -14,8 +12,10 @@ import ssl
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 from urllib.parse import urlsplit
+
+lazy import aiohttp  # slow to import, and `raft-exporter probe` does not need it
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.input_counters import InputCounters
@@ -27,9 +27,6 @@ from raft_exporter.runtime.watched_files import FileState, state_of
 from raft_exporter.sources.http import HttpAnswer, read_body
 from raft_exporter.sources.node_api.throttle import PATIENCE, Exchange, Throttle
 from raft_exporter.sources.tls import sign_of, tls_context
-
-if TYPE_CHECKING:
-    import aiohttp
 
 _log = logging.getLogger(__name__)
 
@@ -213,8 +210,6 @@ class Api:
         body: object = None,
         connect_timeout: float | None = None,
     ) -> HttpAnswer:
-        import aiohttp  # noqa: PLC0415 - slow to import, and `raft-exporter probe` does not need it
-
         name = without_query(path) or "the request"
         try:
             async with self._session.request(

@@ -4,8 +4,6 @@ The requests run in the background and without the token. They do not depend on 
 a leader from another cluster rejects the token, and can make the polls fail.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable
 from typing import Final

@@ -4,8 +4,6 @@ Without a token, an agent keeps naming a leader whose disk hangs. These two requ
 such a leader from one that works. They are sent only while the token is rejected.
 """
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from typing import ClassVar, Final
 
@@ -83,7 +81,7 @@ class AppliedIndex(CommitSign):
     def _shows_commit(self, answer: HttpAnswer) -> bool:
         try:
             gauges = _METRICS.decode(answer.body).gauges or ()
-        except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+        except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
             return False
         before = self._index
         self._index = next((each.value for each in gauges if each.name.endswith("raft.appliedIndex")), before)

@@ -5,8 +5,6 @@
 ready-made descriptions.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """The environment variables that the tools of each system read to find a node."""
 
-from __future__ import annotations
-
 import os
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Finds the API of the node on this host, if the sidecar's configuration has no URL for it."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial

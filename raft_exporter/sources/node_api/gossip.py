@@ -4,8 +4,6 @@ Gossip is separate from Raft. So it can show a server that has moved, or that ha
 own. The agent's adapter turns it into a ``ServerOpinion``.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Iterable, Sequence
 from typing import Annotated, Final

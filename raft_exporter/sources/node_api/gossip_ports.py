@@ -7,8 +7,6 @@ The test closes its connection without sending a byte. hashicorp/memberlist logs
 (``handleConn`` in ``net.go``).
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass
@@ -51,7 +49,7 @@ async def connects(host: str, port: int) -> bool:
     try:
         async with asyncio.timeout(_PATIENCE):
             _, writer = await asyncio.open_connection(host, port)
-    except (OSError, UnicodeError):
+    except OSError, UnicodeError:
         return False
     writer.close()
     return True

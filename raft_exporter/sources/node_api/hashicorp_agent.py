@@ -5,8 +5,6 @@ agent logs an error each time that it refuses a token. So after a refusal, the a
 every few minutes.
 """
 
-from __future__ import annotations
-
 import asyncio
 from abc import abstractmethod
 from collections.abc import Sequence
@@ -483,7 +481,7 @@ async def _has_no_peers(api: Api) -> bool:
     try:
         async with asyncio.timeout(OPTIONAL_SHARE * api.timeout):
             return not await read(api, PEERS, _PEERS)
-    except (TimeoutError, NodeError):
+    except TimeoutError, NodeError:
         return False
 
 

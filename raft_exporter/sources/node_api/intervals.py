@@ -7,8 +7,6 @@ to 20 seconds.
 An interval has the count and the sum of each timer, but not its samples. So it has no percentiles.
 """
 
-from __future__ import annotations
-
 import asyncio
 from enum import Enum, auto
 from typing import Final
@@ -147,7 +145,7 @@ async def _fetch(api: Api, path: str) -> _Interval | _Failure:
             return _INTERVAL.decode(answer.body)
     except NodeError as error:
         return _Failure.TIMEOUT if error.reason == "timeout" else _Failure.OTHER
-    except (msgspec.DecodeError, UnicodeDecodeError):
+    except msgspec.DecodeError, UnicodeDecodeError:
         return _Failure.OTHER
     return _Failure.LOGGED if answer.status == 500 else _Failure.OTHER
 

@@ -1,7 +1,5 @@
 """Reads the fields of a JSON answer that ``node.api.fields`` names."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Annotated, Any, Final, TypeAlias

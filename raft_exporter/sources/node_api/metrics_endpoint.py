@@ -1,7 +1,5 @@
 """Scrapes the node's go-metrics from its Prometheus endpoint."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Mapping
 from typing import Final
 from urllib.parse import urlsplit

@@ -3,8 +3,6 @@
 ``intervals.py`` passes each interval of 10 s to :class:`MetricsSummary`.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence

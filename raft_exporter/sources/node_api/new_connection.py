@@ -5,8 +5,6 @@ work when the server accepts no more connections. A new connection without a req
 adds nothing to the audit log.
 """
 
-from __future__ import annotations
-
 import asyncio
 import ssl
 import time
@@ -48,7 +46,7 @@ class NewConnections:
             async with asyncio.timeout(_PATIENCE):
                 self.certificate = await self._connect(context)
             self.chain = self.certificate.chain if self.certificate else b""
-        except (TimeoutError, ConnectionRefusedError):
+        except TimeoutError, ConnectionRefusedError:
             sign = Sign.NO_NEW_CONNECTIONS
         except OSError as error:
             sign = sign_of(error)

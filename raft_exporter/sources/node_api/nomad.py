@@ -1,7 +1,5 @@
 """Adapter for Nomad servers. The Raft statistics need a token with ``agent:read``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final
 

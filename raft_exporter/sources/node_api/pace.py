@@ -4,8 +4,6 @@ Vault writes most requests to its audit log, so they must be rare. But during an
 needed quickly. A member can also be down for days, so the fast pace lasts only for a while after each change.
 """
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

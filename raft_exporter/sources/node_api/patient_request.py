@@ -1,7 +1,5 @@
 """A request that may stay open across polls, to tell a slow server from one that does not answer at all."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 

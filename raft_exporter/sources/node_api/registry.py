@@ -15,8 +15,6 @@ To add a fact that a server reports:
 3. If it becomes a metric, add that to ``exports`` of this adapter, and run ``make generate``.
 """
 
-from __future__ import annotations
-
 from importlib import import_module
 from typing import Final, get_args
 from urllib.parse import urlsplit

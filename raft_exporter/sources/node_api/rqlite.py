@@ -1,7 +1,5 @@
 """Adapter for rqlite. Its path ``/status`` reports everything, and needs the permission ``status``."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final
 

@@ -5,8 +5,6 @@ the answers to the requests of earlier polls instead. Such a late poll still cou
 is marked as late.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

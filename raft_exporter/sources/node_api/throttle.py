@@ -1,7 +1,5 @@
 """Keeps the sidecar's requests from adding to the load of a server that is slow or rate-limiting."""
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Callable, Coroutine, Hashable
 from dataclasses import dataclass

@@ -24,14 +24,12 @@ marks the active node as the leader in that configuration, but the terms in ``au
 had another election.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from math import inf
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
@@ -157,8 +155,6 @@ _NO_REDIRECT_TEST: Final = OptionalHint(
     "with a Unix socket in node.api.url, the sidecar can't follow a redirect, so standbys that can't forward "
     "requests raise only a ticket"
 )
-
-_T = TypeVar("_T")
 
 
 class _Leadership(NamedTuple):
@@ -749,7 +745,7 @@ class VaultAdapter(Adapter):
             own_id = found.id
         return next((server for server in servers.servers if server.node_id == own_id), None)
 
-    async def _optional(self, path: str, ask: Callable[[Api], Awaitable[_T]], api: Api) -> _T | None:
+    async def _optional[T](self, path: str, ask: Callable[[Api], Awaitable[T]], api: Api) -> T | None:
         """Return the response of an endpoint that a poll can do without.
 
         If the request fails, return None. If a setting or permission would help, add that advice to

@@ -1,7 +1,5 @@
 """The API responses of Vault and OpenBao, and the functions that request and decode them for ``vault.py``."""
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from collections.abc import Collection, Mapping

@@ -5,8 +5,6 @@ the last active node. To tell the two apart, the sidecar needs evidence that a l
 forwarding began to fail.
 """
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Collection

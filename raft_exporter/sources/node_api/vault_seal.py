@@ -3,8 +3,6 @@
 The server does not write the requests of this module to its audit log.
 """
 
-from __future__ import annotations
-
 import asyncio
 from typing import Final
 
@@ -115,7 +113,7 @@ class Seal:
                     and not self._wait % _BACKEND_PAUSE
                 ):
                     await self._ask_backends(api)
-        except (TimeoutError, NodeError):
+        except TimeoutError, NodeError:
             return
 
     async def _ask_backends(self, api: Api) -> None:

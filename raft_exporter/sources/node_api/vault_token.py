@@ -1,7 +1,5 @@
 """Keeps the sidecar's token for Vault and OpenBao valid: it is renewed, or comes from a login."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Awaitable, Callable
@@ -239,6 +237,6 @@ def _refusal(answer: HttpAnswer) -> str:
     """
     try:
         errors = ", ".join(_ERRORS.decode(answer.body).errors)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         errors = ""
     return one_line(errors[:_MAX_ERROR]) or f"expected status 200, got {answer.status}"

@@ -4,8 +4,6 @@ Each adapter describes the request of its system. This module sends it through t
 sorts the answer into "worked", "failed" and "can't tell". ``health/inputs/write_probe.py`` keeps the results.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import re

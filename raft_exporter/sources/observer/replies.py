@@ -1,7 +1,5 @@
 """The messages that the sidecar sends to an observer. See docs/development/protocols.md."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct, json

@@ -1,7 +1,5 @@
 """Receives the stream of the Go observer, passes its evidence on, and sends it the members' states."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import errno

@@ -1,7 +1,5 @@
 """Parser for the stream of the Go observer. See docs/development/protocols.md."""
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from typing import Annotated, Final
 

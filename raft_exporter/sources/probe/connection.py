@@ -5,21 +5,17 @@ still acknowledges the TCP keepalives. These acknowledgements distinguish a ``st
 hangs, from an ``offline`` one.
 """
 
-from __future__ import annotations
-
 import asyncio
 import errno
 import socket
 import struct
 from abc import ABC, abstractmethod
 from contextlib import suppress
-from typing import Any, Final, Generic, TypeVar, cast
+from typing import Any, Final, cast
 
 from raft_exporter.cluster.evidence import Outcome
 from raft_exporter.runtime.errors import WireError
 from raft_exporter.sources.name_lookups import NameLookups
-
-R = TypeVar("R")
 
 _KEEPALIVE: Final = 1
 """The interval of TCP keepalives in seconds. The kernel allows no shorter one."""
@@ -114,7 +110,7 @@ def _set_keepalive(sock: socket.socket, dead_after: float) -> None:
     sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, round(dead_after * 1000))
 
 
-class Connection(ABC, asyncio.Protocol, Generic[R]):
+class Connection[R](ABC, asyncio.Protocol):
     """A connection with at most one unanswered request. ``R`` is the type of the reply."""
 
     _transport: asyncio.Transport

@@ -8,20 +8,18 @@ An open connection proves nothing about new ones, which an election needs: most 
 connections pass. So the prober regularly replaces a connection that works.
 """
 
-from __future__ import annotations
-
 import logging
 import socket
 from abc import ABC, abstractmethod
 from collections.abc import Callable
-from typing import Final, Generic, Protocol, TypeVar
+from typing import Final, Protocol
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
 from raft_exporter.runtime.errors import TlsError, WireError
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.member_tasks import Clock
 from raft_exporter.sources.name_lookups import NameLookups
-from raft_exporter.sources.probe.connection import R, outcome_of
+from raft_exporter.sources.probe.connection import outcome_of
 from raft_exporter.sources.probe.timing import Schedule, Timing
 from raft_exporter.sources.tls import sign_of
 
@@ -42,10 +40,7 @@ _RENEWED_AFTER: Final = 10.0
 """Seconds after which a connection that works is replaced. The new one also shows a renewed certificate."""
 
 
-_R_co = TypeVar("_R_co", covariant=True)
-
-
-class Channel(Protocol[_R_co]):
+class Channel[R](Protocol):
     """What a prober needs of a connection, real or simulated. ``connection.Connection`` describes it."""
 
     opened_at: float
@@ -53,7 +48,7 @@ class Channel(Protocol[_R_co]):
 
     def ask(self) -> object: ...  # noqa: D102
     def knock(self) -> None: ...  # noqa: D102
-    async def reply(self, patience: float) -> _R_co | None: ...  # noqa: D102
+    async def reply(self, patience: float) -> R | None: ...  # noqa: D102
     def host_silence(self) -> float | None: ...  # noqa: D102
     async def closes_before(self, due: float) -> bool: ...  # noqa: D102
     async def close(self, patience: float = 0.0) -> None: ...  # noqa: D102
@@ -61,7 +56,7 @@ class Channel(Protocol[_R_co]):
     def waiting(self) -> float: ...  # noqa: D102
 
 
-class Prober(ABC, Generic[R]):
+class Prober[R](ABC):
     """Probes one member and passes each result to ``report``.
 
     ``peer`` is the server id of the member, ``address`` the host and port to probe.
@@ -163,7 +158,7 @@ class Prober(ABC, Generic[R]):
     def _knock(self, connection: Channel[R]) -> None:
         connection.knock()
 
-    def _keep_waiting(self, connection: Channel[R]) -> None:
+    def _keep_waiting(self, connection: Channel[R]) -> None:  # noqa: B027 - optional
         """Handle a timeout of the request, which stays open. By default, do nothing."""
 
     def _is_silent_port(self) -> bool:

@@ -1,7 +1,5 @@
 """The bytes and the TLS that precede hashicorp/raft's protocol on the Raft port of each system."""
 
-from __future__ import annotations
-
 import ssl
 from typing import Final, get_args
 

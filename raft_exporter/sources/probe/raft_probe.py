@@ -4,8 +4,6 @@ The request is :data:`~raft_exporter.sources.probe.wire.PROBE`. ``prober.py`` ha
 probe harmless.
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import time

@@ -1,7 +1,5 @@
 """Starts and stops the probes of the members' Raft ports."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from collections.abc import Callable, Mapping

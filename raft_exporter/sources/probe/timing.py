@@ -1,7 +1,5 @@
 """When to probe a member: at a regular interval, and sooner after a refusal or after the member's return."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

@@ -5,8 +5,6 @@ ClientHello that offers Raft's protocol instead. Only a running process answers 
 alert's number shows whether it serves Raft (docs/development/hashicorp-raft.md).
 """
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import ssl

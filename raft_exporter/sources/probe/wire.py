@@ -5,8 +5,6 @@ nil. There is no length prefix. Sources: net_transport.go of hashicorp/raft v1.7
 docs/development/hashicorp-raft.md.
 """
 
-from __future__ import annotations
-
 import re
 from collections import deque
 from typing import Final

@@ -3,8 +3,6 @@
 Reports never set a sidecar's address. Otherwise, a forged report could send credentials to any host.
 """
 
-from __future__ import annotations
-
 from collections.abc import Mapping
 
 from msgspec import Struct

@@ -6,8 +6,6 @@ that the report was written at the start of its request, so old contacts would l
 wait briefly, and share a report that is newer than all of them.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from raft_exporter.cluster.states import NEVER

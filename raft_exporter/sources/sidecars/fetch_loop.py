@@ -3,8 +3,6 @@
 ``fetcher.py`` adds the HTTP request. The simulation in ``bench`` runs the same loop without a network.
 """
 
-from __future__ import annotations
-
 import logging
 from abc import ABC, abstractmethod
 from collections.abc import Callable

@@ -11,8 +11,6 @@ Each request is also evidence about the member's host, though not about its Raft
 The last two rules apply only if the URL is known to lead to the member's host.
 """
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import ssl
@@ -261,5 +259,5 @@ def _date(response: aiohttp.ClientResponse) -> float | None:
     """
     try:
         return parsedate_to_datetime(response.headers["Date"]).timestamp() + 0.5
-    except (KeyError, ValueError, TypeError, OverflowError):
+    except KeyError, ValueError, TypeError, OverflowError:
         return None

@@ -5,8 +5,6 @@ belongs at that address, and send this header with their requests. The receiver 
 its own alerts.
 """
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Final
 from urllib.parse import parse_qsl, urlencode

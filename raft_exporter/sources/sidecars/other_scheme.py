@@ -4,8 +4,6 @@ Such sidecars exchange no reports. Neither falls back to the other's scheme, bec
 that.
 """
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Callable

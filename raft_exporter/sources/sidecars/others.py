@@ -1,7 +1,5 @@
 """Exchanges reports with the other sidecars: runs the fetchers, and encodes this sidecar's own report."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 import zlib

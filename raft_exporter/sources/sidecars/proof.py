@@ -6,8 +6,6 @@ Requests and responses use different keys, so that an HMAC of a request is not v
 shared secret, the operators' token takes its place, and authenticates only the overrides.
 """
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import re

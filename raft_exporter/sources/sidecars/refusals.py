@@ -1,7 +1,5 @@
 """The reasons for a missing or invalid report, and how to fix them."""
 
-from __future__ import annotations
-
 import errno
 import ssl
 from typing import Final

@@ -15,12 +15,10 @@ A report has ages instead of timestamps, so that the clocks do not need to agree
 timestamps.
 """
 
-from __future__ import annotations
-
 from collections.abc import Sequence
 from functools import cache
 from types import UnionType
-from typing import TYPE_CHECKING, Annotated, Any, Final, TypeVar, Union, get_args, get_origin
+from typing import TYPE_CHECKING, Annotated, Any, Final, Union, get_args, get_origin
 
 import msgspec
 from msgspec import Meta, Struct
@@ -70,8 +68,6 @@ MAX_BODY: Final = 1024 * 1024
 """The maximum size of a report in bytes."""
 _MAX_AHEAD: Final = 86400.0
 """The largest accepted clock difference, in seconds. An override set further in the future is invalid."""
-
-_Signed = TypeVar("_Signed", ReportedOverride, Acceptance)
 
 
 class _Version(Struct):
@@ -447,7 +443,7 @@ def _decode_assessment(received: _Assessment | None) -> Assessment | None:
     )
 
 
-def _with_valid_texts(signed: _Signed) -> _Signed:
+def _with_valid_texts[Signed: (ReportedOverride, Acceptance)](signed: Signed) -> Signed:
     return replace(signed, author=_text_or_empty(signed.author), reason=_text_or_empty(signed.reason))
 
 
@@ -530,7 +526,7 @@ def _overrides(
 def _override(raw: msgspec.Raw, wall: float) -> Override | None:
     try:
         override = msgspec.json.decode(raw, type=Override)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return None
     return override if is_sound(override, wall) else None
 

@@ -1,7 +1,5 @@
 """Finds the addresses of the other sidecars for aiohttp, even while the name server fails."""
 
-from __future__ import annotations
-
 import socket
 from typing import Final
 

@@ -1,7 +1,5 @@
 """How sidecars authenticate each other: with a shared secret, with TLS, with both or not at all."""
 
-from __future__ import annotations
-
 import ssl
 
 from msgspec import Struct

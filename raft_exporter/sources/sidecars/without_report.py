@@ -5,8 +5,6 @@ lacks it. The answer has the status 503, and says what the server shows without 
 authenticates it like a report (docs/development/protocols.md).
 """
 
-from __future__ import annotations
-
 from typing import Annotated, Final
 
 import msgspec
@@ -58,5 +56,5 @@ def decode_unnamed(body: bytes) -> UnnamedNode:
     """Decode the body of a response with status 503. Return :data:`UNKNOWN_NODE` if it is not valid."""
     try:
         return msgspec.json.decode(body, type=UnnamedNode)
-    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError):
+    except msgspec.DecodeError, UnicodeDecodeError, RecursionError:
         return UNKNOWN_NODE

@@ -1,7 +1,5 @@
 """The datagram sockets that receive and relay telemetry packets."""
 
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ipaddress

@@ -5,8 +5,6 @@ The statsd receiver and the Prometheus scraper add heartbeats, state changes and
 state. Telemetry names no leader, but the node's role follows from whether it sends or receives heartbeats.
 """
 
-from __future__ import annotations
-
 from collections import deque
 from collections.abc import Callable, Collection, Mapping, Sequence
 from enum import Enum

@@ -5,8 +5,6 @@ the main loop: ``raft.thread.main.saturation``, at most once per second, and ``r
 least once per LeaderLeaseTimeout.
 """
 
-from __future__ import annotations
-
 import re
 from collections import Counter
 from typing import Final, NamedTuple

@@ -1,7 +1,5 @@
 """Filters out the statsd lines of other systems, which can run on the same host and send to the same port."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Mapping
 from functools import cache

@@ -5,8 +5,6 @@ at which the scrape started. The error is at most the time between two successfu
 round trips is known, so all of them go into the histogram bucket of their mean.
 """
 
-from __future__ import annotations
-
 from bisect import bisect_left
 from collections.abc import Collection, Mapping
 from typing import Final

@@ -5,8 +5,6 @@ also contain the host name. The parser reads only the lines with the names that 
 response costs little.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import Counter
@@ -46,7 +44,6 @@ The prefix ``raft_`` alone is not enough, because a program can use it for its o
 _NEEDED: Final = re.compile(rb"raft_(?:replication_heartbeat|rpc_processHeartbeat|state_)")
 _LABEL: Final = rb"[ \t]*+[A-Za-z_][A-Za-z0-9_]*+[ \t]*+=[ \t]*+\"(?>(?:[^\"\\]|\\.)*)\"[ \t]*+"
 # Name, labels, value, timestamp, OpenMetrics exemplar. The possessive quantifiers prevent backtracking.
-# Groups are atomic and not possessive, because Python 3.11.2 matches a possessive group incorrectly.
 _SAMPLE: Final = re.compile(
     rb"(?P<name>[^ \t{}\"#=,]++)[ \t]*+"
     rb"(?:\{(?P<labels>(?>" + _LABEL + rb"(?:," + _LABEL + rb")*(?:,[ \t]*+)?)?)\})?"

@@ -1,7 +1,5 @@
 """Receives the node's statsd or dogstatsd packets, and relays them. ``statsd_parser.py`` parses them."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import socket
@@ -174,7 +172,7 @@ class StatsdSource:
         """Read and relay one packet. Return its whole lines, or None if no packet waits."""
         try:
             size, _, flags, _ = sock.recvmsg_into([self._buffer])
-        except (BlockingIOError, InterruptedError):
+        except BlockingIOError, InterruptedError:
             return None
         except OSError:
             self._reject("unreadable")

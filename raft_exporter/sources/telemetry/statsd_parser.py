@@ -4,8 +4,6 @@ The format of a line is ``<prefix>.[<host>.]raft.<name>[.<label>...]:<value>|<ty
 ``|#<tags>``.
 """
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 from typing import Final

@@ -3,8 +3,6 @@
 They arrive in statsd packets, in Prometheus responses, or in the server's in-memory metrics.
 """
 
-from __future__ import annotations
-
 import math
 import re
 from collections import deque

@@ -1,7 +1,5 @@
 """The output of ``raft-exporter status``. States and reasons are always written out; colour is optional."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from raft_exporter.cluster.states import State

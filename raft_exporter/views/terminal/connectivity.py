@@ -1,7 +1,5 @@
 """Which node reaches which member: a table, or a short list of the unreachable members."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 

@@ -1,7 +1,5 @@
 """Short labels for long ids."""
 
-from __future__ import annotations
-
 from collections.abc import Collection
 from typing import Final
 

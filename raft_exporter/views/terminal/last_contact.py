@@ -1,7 +1,5 @@
 """Bars of the time since the last contact with each member, with the detection thresholds as marks."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

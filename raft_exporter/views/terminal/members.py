@@ -1,7 +1,5 @@
 """The table of members, and notes about flapping, overrides and shortened ids."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from typing import Final
 

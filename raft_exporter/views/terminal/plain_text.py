@@ -1,15 +1,11 @@
 """Text from other hosts made safe for a terminal."""
 
-from __future__ import annotations
-
-from typing import Any, TypeVar
+from typing import Any
 
 import msgspec
 from msgspec import Struct
 
 from raft_exporter.runtime.text import one_line
-
-_S = TypeVar("_S", bound=Struct)
 
 
 def plain(text: str, encoding: str) -> str:
@@ -17,7 +13,7 @@ def plain(text: str, encoding: str) -> str:
     return one_line(text).encode(encoding, "backslashreplace").decode(encoding)
 
 
-def printable(struct: _S, encoding: str) -> _S:
+def printable[S: Struct](struct: S, encoding: str) -> S:
     """Apply :func:`plain` to all texts of a struct."""
     return msgspec.convert(_escaped(msgspec.to_builtins(struct), encoding), type(struct))
 

@@ -1,7 +1,5 @@
 """Problems in the terminal, wrapped at its width."""
 
-from __future__ import annotations
-
 import textwrap
 from collections.abc import Iterator
 from typing import Final

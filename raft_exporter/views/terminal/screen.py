@@ -1,7 +1,5 @@
 """The complete output of ``raft-exporter status``. With ``--watch``, it fits into the terminal."""
 
-from __future__ import annotations
-
 from typing import Final
 
 from msgspec import Struct

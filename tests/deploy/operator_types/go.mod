@@ -1,6 +1,6 @@
 module github.com/raft-exporter/raft-exporter/tests/deploy/operator_types
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/prometheus-operator/prometheus-operator/pkg/apis/monitoring v0.95.2

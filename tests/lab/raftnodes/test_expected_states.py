@@ -1,7 +1,5 @@
 """Tests of the states that the campaign expects. They need no cluster."""
 
-from __future__ import annotations
-
 import pytest
 
 from lab.raftnodes.expected_states import ABSENT, ANY, NOT_OFFLINE, World, expected

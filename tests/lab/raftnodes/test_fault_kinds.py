@@ -1,7 +1,5 @@
 """Tests of the schedule of a campaign. They need no cluster."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from lab.raftnodes.fault_kinds import NODE_FAULTS, SIDECAR_FAULTS, Kind, planned_round

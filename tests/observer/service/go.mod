@@ -1,6 +1,6 @@
 module example.org/service
 
-go 1.24
+go 1.27
 
 require (
 	github.com/hashicorp/go-metrics v0.5.4
