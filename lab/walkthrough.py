@@ -29,8 +29,6 @@ RULES = _commands("raft-exporter rules")
 RELOAD = _commands("systemctl reload")
 TEST_ALERT = _commands("raft-exporter test-alert")
 (PROMETHEUS,) = re.findall(r"(?ms)^```yaml\n(.*?)^```$", PAGE)
-PKI_ROLE = _commands("pki/roles/")
-ISSUE = _commands("pki/sign/")
 FILES_FOR_PROMETHEUS = _commands("web.password")
 JOIN_FILE = "root/raft-exporter.join"
 TLS_DIR = "/etc/raft-exporter/tls"
@@ -49,13 +47,12 @@ def clusters_on(machines, home, *systems, **options):
         yield clusters
 
 
-def set_up(first, *others, write_probe=True, tls=False):
-    """Follow steps 1 to 3. Return the output on the first host. With ``tls``, each host needs its files."""
-    more = WITH_TLS if tls else ""
+def set_up(first, *others, options=""):
+    """Follow steps 1 to 3, with further ``options`` for the first host. Return the output there."""
+    more = WITH_TLS if WITH_TLS in options else ""
     for machine in (first, *others):
         machine.run(INSTALL)
-    command = SETUP if write_probe else SETUP.replace(" --write-probe", "")
-    output = first.run(command.strip() + more, "y\n")
+    output = first.run(SETUP.strip() + options, "y\n")
     addresses = " ".join(f"10.0.0.{each.name[1:]}" for each in others)
     commands = JOIN.replace("10.0.0.2 10.0.0.3", "OTHERS").replace("10.0.0.1", first.name)
     on_workstation(
@@ -64,41 +61,20 @@ def set_up(first, *others, write_probe=True, tls=False):
     return output
 
 
-def start_pki(machine, vault):
-    """Give a Vault cluster an intermediate CA at ``pki/``, as a company has it, and the guide's role."""
-    machine.run(f"""ln -sf {vault.servers[0].binary()} /usr/bin/vault
-        vault secrets enable -path=root -max-lease-ttl=87600h pki
-        vault secrets enable -max-lease-ttl=43800h pki
-        vault write root/root/generate/internal common_name="Example Root" key_type=ec ttl=87600h
-        vault write -field=csr pki/intermediate/generate/internal common_name="Example CA" key_type=ec |
-            vault write -field=certificate root/root/sign-intermediate csr=- ttl=43800h |
-            vault write pki/intermediate/set-signed certificate=-
-        {PKI_ROLE}""")
-
-
-def issue_from_vault(machine, vault, ttl=""):
-    """Install the package, and issue the host's certificate with the guide's commands."""
-    server = vault.leader()
-    commands = ISSUE.replace("10.0.0.1", machine.address).replace(
-        "csr=-", f"csr=- ttl={ttl}" if ttl else "csr=-"
-    )
-    machine.run(
-        f"{INSTALL}ln -sf {server.binary()} /usr/bin/vault\n{commands}",
-        OPENSSL_CONF="/dev/null",
-        **vault.variables(server),
-    )
-
-
 def issue_from(authority, machine, *names, **options):
     """Give a host with the package a certificate from a CA of trustme, by default for its address."""
     write_tls_dir(machine.root / TLS_DIR[1:], authority, *(names or [machine.address]), **options)
     machine.run(f"chgrp -R raft-exporter {TLS_DIR}; chmod 750 {TLS_DIR}; chmod 640 {TLS_DIR}/*")
 
 
-def give_files_to_prometheus(server, prometheus):
-    """Copy the CA and the password, as step 4 does."""
-    commands = FILES_FOR_PROMETHEUS.replace("10.0.0.9", prometheus.name).replace("10.0.0.1", server.name)
-    on_workstation(commands, [server, prometheus])
+def give_files_to_prometheus(server, prometheus, job):
+    """Copy the CA and the password of each cluster with TLS in a scrape job, as step 4 does."""
+    for name, system in re.findall(r"job_name: (raft-tls-(?:(\w+)-)?prod)", job):
+        commands = FILES_FOR_PROMETHEUS.replace("10.0.0.9", prometheus.name).replace("10.0.0.1", server.name)
+        commands = commands.replace("raft-tls-prod", name).replace("/$file", f"/{system}/$file")
+        if (server.root / TLS_DIR[1:]).exists():
+            commands = commands.replace("own-tls/", "tls/")
+        on_workstation(commands, [server, prometheus])
 
 
 def scrape_job(output):
@@ -117,7 +93,7 @@ def write_job(machine, job):
 def monitoring(machine, job, files_from=None):
     """Start Debian's units for Prometheus and Alertmanager, follow step 4, and yield the receiver.
 
-    For a job with TLS, ``files_from`` is a server.
+    A job with TLS gets its files from the server ``files_from``, by default from the machine itself.
     """
     for program in ("prometheus", "prometheus-alertmanager"):
         find(program)
@@ -131,8 +107,7 @@ def monitoring(machine, job, files_from=None):
         ready = f"curl --fail --silent http://127.0.0.1:{port}/-/ready"
         require(f"port {port} is ready", lambda ready=ready: machine.sh(ready).returncode == 0, 0.3)
     write_job(machine, job)
-    if files_from:
-        give_files_to_prometheus(files_from, machine)
+    give_files_to_prometheus(files_from or machine, machine, job)
     with inside(machine.namespace):
         receiver = Receiver(lambda: socket.create_server(("127.0.0.1", 9099)))
     with receiver:

@@ -76,6 +76,7 @@ def _record(home: Path, grafana: Path | None) -> None:
 
         def look(name: str, url: str) -> None:
             def live(page: Page) -> None:
+                page.set_extra_http_headers({"Authorization": site.authorization})
                 page.goto(url)
                 page.locator("#live[data-live=live]").wait_for()
 

@@ -37,6 +37,7 @@ class Camera:
                 color_scheme=scheme,
                 viewport={"width": frame.width, "height": _MIN_HEIGHT},
                 device_scale_factor=frame.scale,
+                ignore_https_errors=True,  # the browser does not have the sidecars' own CA
             )
             show(page)
             page.screenshot(path=self._folder / f"{name}{suffix}.png", full_page=True)

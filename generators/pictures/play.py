@@ -39,7 +39,7 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     if the cluster does not do what docs/incident.md describes.
     """
     n1, n2, n3 = site.hosts
-    status_page = f"http://{n1.address}:19641"
+    status_page = f"https://{n1.address}:19641"
 
     time.sleep(MARGIN)
     if site.vault.leader().name != n1.name:

@@ -1,6 +1,7 @@
 """The installation that the manual shows: a secured Vault on n1 to n3, set up as in Getting started."""
 
 import shutil
+from base64 import b64encode
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -45,6 +46,12 @@ class Site:
         return text.replace(find("vault"), "/usr/bin/vault")
 
     @property
+    def authorization(self) -> str:
+        """The HTTP header with which a browser signs in to the sidecars."""
+        password = (self.hosts[0].root / "etc/raft-exporter/web.password").read_text().strip()
+        return f"Basic {b64encode(f'prometheus:{password}'.encode()).decode()}"
+
+    @property
     def secrets(self) -> list[str]:
         """The tokens and the unseal key, which no sample may show."""
         server = self.vault.servers[0]
@@ -73,7 +80,7 @@ def installed(home: Path, keep: Keep) -> Iterator[Site]:
             lambda: not first.sh("raft-exporter status --node $VAULT_ADDR").returncode,
         )
         job = _set_up(hosts, keep)
-        with walkthrough.monitoring(monitor, job) as receiver:
+        with walkthrough.monitoring(monitor, job, files_from=first) as receiver:
             walkthrough.until_scraped(monitor)
             require("doctor finds nothing to fix", lambda: not first.sh(walkthrough.DOCTOR).returncode, 5.0)
             keep("test-alert", typed(first, walkthrough.TEST_ALERT.strip()))

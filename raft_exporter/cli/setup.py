@@ -9,12 +9,13 @@ from pathlib import Path
 import click
 
 from raft_exporter.cli.duration import Duration
-from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions, write_password
+from raft_exporter.cli.host_setup.changes import changes_for, delete_old_versions, write_files_for_prometheus
 from raft_exporter.cli.host_setup.contents import KINDS
 from raft_exporter.cli.host_setup.files import PASSWORD, read_secret
 from raft_exporter.cli.host_setup.join_file import DEFAULT_JOIN_FILE, read_join_file
 from raft_exporter.cli.host_setup.next_steps import (
     conversion,
+    new_ca,
     old_token,
     other_hosts,
     run_doctor,
@@ -49,17 +50,23 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     help="How long a server may be away without a notification. Default: that of the join file, or 5m.",
 )
 @click.option(
-    "--write-probe",
-    is_flag=True,
-    help="Measure whether writes work, with a write that changes no data. Adds one permission to the policy, "
-    "and one key to the configuration. An existing sidecar gets them too. The join file passes it on.",
+    "--write-probe/--no-write-probe",
+    default=None,
+    help="Measure whether writes work, with a write that changes no data. It needs one permission to write. "
+    "--write-probe also adds it to an existing sidecar. Default: on for a new cluster.",
+)
+@click.option(
+    "--tls/--no-tls",
+    default=None,
+    help="TLS and a password on the sidecar's port, with a CA for these sidecars alone. --tls also converts "
+    "an existing sidecar. Default: on for a new cluster.",
 )
 @click.option(
     "--tls-dir",
     type=click.Path(path_type=Path),
     metavar="DIR",
-    help="Turn on TLS and a password, also for an existing sidecar. The folder has this host's tls.crt, "
-    "tls.key and ca.crt. The sidecar reads them there, and loads renewed files by itself.",
+    help="Like --tls, with your own PKI. The folder has this host's tls.crt, tls.key and ca.crt. "
+    "The sidecar reads them there, and loads renewed files by itself.",
 )
 @click.option(
     "--join", type=_FILE, help="On the other hosts: the join file of the first one. - is standard input."
@@ -83,8 +90,9 @@ _FILE = click.Path(path_type=Path, dir_okay=False)
     "--replace",
     type=click.Choice(list(KINDS)),
     multiple=True,
-    help="'token' creates a new token. 'tls' copies the TLS files that your shell's variables name. With "
-    "--join, both come from the join file, and 'secrets' takes its secrets. Repeatable.",
+    help="'token' creates a new token. 'tls' copies the TLS files that your shell's variables name. 'ca' "
+    "creates a new CA for the sidecars. With --join, these come from the join file, and "
+    "'secrets' takes its secrets and its CA. Repeatable.",
 )
 @click.option("--yes", is_flag=True, help="Create or change the policy and the token without asking.")
 @click.option("--dry-run", is_flag=True, help="Show the changes, and make none.")
@@ -92,7 +100,8 @@ def setup(
     *,
     cluster: str | None,
     restart_time: float | None,
-    write_probe: bool,
+    write_probe: bool | None,
+    tls: bool | None,
     tls_dir: Path | None,
     join: Path | None,
     export: Path | None,
@@ -105,11 +114,14 @@ def setup(
     """Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.
 
     Run it as root. On the first host, the system's own command must work with an administrator's token. It
-    asks before it creates a policy and a token. They are read-only, unless you add --write-probe. A second
-    run keeps existing files, unless you add --replace, --write-probe or --tls-dir.
+    asks before it creates a policy and a token. A new cluster gets TLS, a password and the write probe. The
+    other hosts follow the join file. A second run keeps existing files, unless you add --replace,
+    --write-probe, --tls or --tls-dir. It reissues the certificate if the host's Raft address has changed.
     """
     if join and cluster:
         raise click.UsageError("expected --cluster or --join: the join file has the name")
+    if tls is False and tls_dir:
+        raise click.UsageError("expected --no-tls or --tls-dir, got both")
     if "secrets" in replace and not join:
         raise click.UsageError(
             "--replace secrets needs --join, with the file of a host that has the right ones"
@@ -120,7 +132,7 @@ def setup(
     joined = read_join_file(join) if join else {}
     # Keep symbolic links in the folder's path, because some agents renew the files by changing a link.
     folder = Path(os.path.abspath(tls_dir)) if tls_dir else None
-    options = SetupOptions(cluster, token, joined, replace, restart_time, write_probe, folder)
+    options = SetupOptions(cluster, token, joined, replace, restart_time, write_probe, folder, tls)
     servers = local_servers()
     plans = plan_host(servers, _chosen(servers, system, options, is_joining=bool(join)), options)
     replaced = {*replace, *(kind for plan in plans for kind in plan.replaced_kinds)}
@@ -207,14 +219,18 @@ def _converts(plan: SidecarPlan) -> bool:
 
 
 def _await_prometheus(plans: Sequence[SidecarPlan], *, yes: bool) -> None:
-    """Write the passwords, and return when the user says that Prometheus has the new job. Else SetupError.
+    """Write the files for Prometheus, and return when the user says that it has the new job. Else SetupError.
 
-    ``--yes`` does not answer for a password that is new, because Prometheus can't have that one yet.
+    ``--yes`` does not answer for a new password or CA, because Prometheus can't have it yet.
     """
-    new = [plan for plan in plans if plan.files.is_generated(PASSWORD)]
+    new = [
+        plan
+        for plan in plans
+        if plan.files.is_generated(PASSWORD) or (plan.tls and plan.tls.has_new_authority)
+    ]
     for plan in new:
-        write_password(plan)
-        show(f"The password is now in {plan.files.paths[PASSWORD]}.")
+        write_files_for_prometheus(plan)
+        show(f"The files for Prometheus are ready. The password is in {plan.files.paths[PASSWORD]}.")
     has_job = not new if yes else _agrees("Has Prometheus loaded the new job?")
     if not has_job:
         raise SetupError("this host has no TLS yet. Give Prometheus the new job, and run this command again")
@@ -229,13 +245,15 @@ def _finish(
 ) -> None:
     show("")
     adds_probe = any(plan.turns_on_write_probe for plan in plans)
-    works = [run_doctor(plan) for plan in plans]
+    works = [run_doctor(plan, replaces_ca="ca" in replaced) for plan in plans]
     for plan in plans:
         if sum(plan.members.values()) == 1:
             warn(
                 f"{plan.cluster} has only one voter, so any failure stops it. If it should have more, "
                 "check that the other servers have joined it"
             )
+    if "ca" in replaced:
+        show(*new_ca(plans))
     if export:
         show("", *other_hosts(plans, export, replaced))
     elif adds_probe and join is None:

@@ -112,7 +112,8 @@ def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_p
     with booted(1, tmp_path, "nomad") as (host,), clusters_on([host], tmp_path, "nomad"):
         controller = Controller([host], tmp_path, version)
         settings = package_settings(host) | {"raft_exporter_setup_environment": host.variables}
-        assert "job_name: raft" in controller.play("setup.yml", **settings)[0]
+        assert "job_name: raft-tls-prod" in controller.play("setup.yml", **settings)[0]
+        assert "write_probe: true" in files_of(host, "raft-exporter.yml")
         old = files_of(host, "node.token")
         output, _ = controller.play(
             "setup.yml",
@@ -136,7 +137,8 @@ def test_the_switch_turns_on_the_write_probe_on_existing_hosts(version, namespac
         def have_key():
             return ["write_probe" in files_of(each, "raft-exporter.yml") for each in machines]
 
-        controller.play("setup.yml", **settings, **administrator)
+        controller.play("setup.yml", raft_exporter_write_probe=False, **settings, **administrator)
+        assert controller.play("setup.yml", "--tags=raft_exporter_configure", **settings)[1] == [0, 0]
         assert have_key() == [False, False]
         flags = "--tags=raft_exporter_configure", "-e", "raft_exporter_write_probe=true"
         controller.play("setup.yml", *flags, **settings, **administrator)
@@ -146,15 +148,21 @@ def test_the_switch_turns_on_the_write_probe_on_existing_hosts(version, namespac
 
 
 @pytest.mark.part("other")
-@pytest.mark.parametrize("version", ["oldest", "newest"])
-def test_the_folder_for_tls_converts_the_hosts_in_the_second_run(version, namespaces, tmp_path):
+@pytest.mark.parametrize(
+    ("version", "switch"),
+    [("oldest", {"raft_exporter_tls": True}), ("newest", {"raft_exporter_tls_dir": TLS_DIR})],
+    ids=["own CA", "folder"],
+)
+def test_a_switch_converts_the_hosts_to_tls_in_the_second_run(version, switch, namespaces, tmp_path):
     with booted(2, tmp_path, "nomad") as machines, clusters_on(machines, tmp_path, "nomad"):
         controller, authority = Controller(machines, tmp_path, version), trustme.CA()
-        set_up(*machines)
+        settings = package_settings(machines[0]) | {"raft_exporter_setup_environment": machines[0].variables}
+        controller.play("setup.yml", raft_exporter_tls=False, **settings)
         for machine in machines:
             issue_from(authority, machine)
-        settings = package_settings(machines[0]) | {"raft_exporter_tls_dir": TLS_DIR}
         play = partial(controller.play, "setup.yml", "--tags=raft_exporter_configure", **settings)
+        assert play()[1] == [0, 0]
+        play = partial(play, **switch)
 
         def have_tls():
             return ["https://{host}" in files_of(each, "raft-exporter.yml") for each in machines]
@@ -187,7 +195,7 @@ def test_the_role_adds_a_host_beside_a_dead_one_renews_the_files_and_changes_not
         alone, _ = controller.play(
             "setup.yml", "--limit", "n1", code=2, raft_exporter_setup_environment=administrator, **settings
         )
-        assert "already has a sidecar" in alone
+        assert "already uses TLS, and this host needs its password" in alone
 
         cluster, system = clusters[-1], systems[-1]
         machines[1].run(f"systemctl stop {system}")
@@ -198,12 +206,12 @@ def test_the_role_adds_a_host_beside_a_dead_one_renews_the_files_and_changes_not
         cluster.unseal(cluster.servers)
         cluster.until_healthy()
 
-        old = {name: files_of(first, name) for name in ("node.token", "ca.pem")}
+        old = {name: files_of(first, name) for name in ("node.token", "ca.pem", "ca.crt")}
         for each in clusters:
             each.certificates.add_authority()
         renewal = {
             "raft_exporter_setup_environment": administrator,
-            "raft_exporter_replace": ["token", "tls"],
+            "raft_exporter_replace": ["token", "tls", "ca"],
         }
         later += controller.play("setup.yml", **settings, **renewal)[0]
         for name, text in old.items():
@@ -216,8 +224,10 @@ def test_the_role_adds_a_host_beside_a_dead_one_renews_the_files_and_changes_not
         assert controller.play("setup.yml", "--check", **settings)[1] == [0, 0, 0]
 
         tokens = [value for name, value in administrator.items() if name.endswith("TOKEN")]
-        secrets = first.run(r"find /etc/raft-exporter -regex '.*\.\(token\|secret\)' -exec cat {} +").split()
-        assert len(secrets) == 3 * len(systems)
+        secrets = first.run(
+            r"find /etc/raft-exporter -regex '.*\.\(token\|secret\|password\)' -exec cat {} +"
+        ).split()
+        assert len(secrets) == 4 * len(systems)
         for machine in machines:
             logged = output + later + again + machine.run("journalctl --all --output verbose")
             assert [each for each in (*tokens, *secrets) if each in logged] == []
@@ -237,7 +247,8 @@ def test_a_rolling_restart_is_silent_and_takes_the_leader_last(systems, version,
         first, controller, cluster = machines[0], Controller(machines, tmp_path, version), clusters[-1]
         if len(clusters) > 1:
             put_nomads_leader_before_consuls(*clusters, first)
-        job = scrape_job(set_up(*machines, write_probe=systems != ["vault"]))  # Vault stays idle
+        options = " --no-write-probe" if systems == ["vault"] else ""  # Vault stays idle
+        job = scrape_job(set_up(*machines, options=options))
         with monitoring(first, job) as receiver, ThreadPoolExecutor() as pool:
             require(
                 "all sidecars are scraped",

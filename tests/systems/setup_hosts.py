@@ -31,6 +31,7 @@ def tokens(server):
 
 
 FOLDER = "/etc/raft-exporter"
+CURL = f"curl --fail --silent --cacert {FOLDER}/own-tls/ca.crt --user prometheus:$(cat {FOLDER}/web.password)"
 
 
 def copy_of(host, name):

@@ -16,6 +16,7 @@ from lab.walkthrough import (
     set_up,
 )
 from raft_exporter import __version__
+from tests.systems.setup_hosts import CURL
 
 
 @pytest.mark.part("packages")
@@ -26,7 +27,7 @@ def test_the_package_pages_when_a_secured_vault_loses_its_quorum(namespaces, tmp
         assert "ELF" in first.run('head -c 4 "$(command -v raft-exporter)"'), "expected the real package"
         assert first.run("raft-exporter --version").split()[-1] == __version__
         for page in ("", "page/runbook.html"):
-            assert "<html" in first.run(f"curl --fail --silent http://127.0.0.1:19641/{page}")
+            assert "<html" in first.run(f"{CURL} https://127.0.0.1:19641/{page}")
         assert "raft-cluster.json" in first.run("raft-exporter dashboards --to grafana; find grafana")
         with monitoring(first, job) as receiver:
             require("doctor finds nothing to fix", lambda: first.sh(DOCTOR).returncode == 0)

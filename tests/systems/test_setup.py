@@ -24,7 +24,7 @@ from lab.walkthrough import (
     set_up,
 )
 from tests.systems.manual import BY_HAND, blocks
-from tests.systems.setup_hosts import _STATE, CONFIG, JOIN, YES, api_of, refusal, tokens
+from tests.systems.setup_hosts import _STATE, CONFIG, FOLDER, JOIN, YES, api_of, refusal, tokens
 
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
@@ -69,10 +69,12 @@ def test_a_mistake_changes_nothing_and_neither_does_a_second_run(system, tmp_pat
         assert "has only one voter" in done.stderr
         assert "That file is a secret" in done.stdout
         assert (host.root / JOIN_FILE).stat().st_mode & 0o777 == 0o600
-        assert set(host.run("stat -c '%a %U:%G' /etc/raft-exporter/*").splitlines()) == {
-            "640 root:raft-exporter"
-        }
-        secrets = [secret, *host.run("cat /etc/raft-exporter/{*.token,*.secret}").split()]
+        assert (
+            host.run(f"find {FOLDER} -type f ! -perm 640 -printf '%P %m %u\\n'")
+            == "own-tls/ca.key 600 root\n"
+        )
+        assert host.run(f"find {FOLDER} ! -name ca.key ! '(' -user root -group raft-exporter ')'") == ""
+        secrets = [secret, *host.run("cat /etc/raft-exporter/{*.token,*.secret,*.password}").split()]
         assert [each for each in secrets if each in halfway.stdout + done.stdout + done.stderr] == []
         assert host.sh("grep -rlFf - /etc /root", secret).stdout == ""
 
@@ -127,6 +129,7 @@ def test_a_policy_that_differs_stays(tmp_path):
         result = host.sh(YES)
         assert (result.returncode, server.call("GET", path)["data"]["policy"]) == (0, policy)
         assert "the policy raft-exporter in Vault stays, although it differs" in result.stderr
+        assert "runs without the probe: its token lacks the permission" in result.stderr
         assert "If another host has a sidecar, use its join file" in result.stderr
         assert policy in result.stdout
 

@@ -138,7 +138,7 @@ def test_a_new_host_needs_the_secrets_of_the_others_and_can_join_during_an_incid
             machine.run(INSTALL)
         first.run(YES)
         second.variables = cluster.variables(cluster.servers[1])
-        assert f"already has a sidecar on {first.address}" in refusal(second)
+        assert f"the sidecar at {first.address}:19641 already uses TLS" in refusal(second)
         assert "setup --export" in refusal(second)
 
         first.run("systemctl stop raft-exporter")
@@ -147,12 +147,13 @@ def test_a_new_host_needs_the_secrets_of_the_others_and_can_join_during_an_incid
         (rejected,) = require(
             "the first sidecar answers", lambda: [each for each in [second.sh(YES)] if each.returncode]
         )
-        assert "its secret differs from that on n1" in rejected.stdout.replace(first.address, "n1")
+        assert "its secrets differ from those on n1" in rejected.stdout.replace(first.address, "n1")
         shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
         second.variables = {}
         assert "add --replace secrets" in second.sh(JOIN).stderr
         second.run(f"{JOIN} --replace secrets")
         assert copy_of(second, "sidecars.secret") == copy_of(first, "sidecars.secret")
+        assert copy_of(second, "own-tls/ca.crt") == copy_of(first, "own-tls/ca.crt")
 
         second.run("systemctl stop vault")
         require("a leader", lambda: cluster.servers[0].put("key", "value"))

@@ -1,12 +1,13 @@
-"""``setup --tls-dir`` beside real servers, under a real systemd: a new cluster, and a running one."""
+"""TLS from ``setup`` beside real servers, under a real systemd: a new cluster, and a running one."""
 
 import re
+import shutil
 
 import pytest
 import trustme
 import yaml
 
-from lab.machines import ROOT, booted
+from lab.machines import ROOT, booted, released_package
 from lab.waiting import require, within
 from lab.walkthrough import (
     DOCTOR,
@@ -18,17 +19,15 @@ from lab.walkthrough import (
     delivered,
     give_files_to_prometheus,
     issue_from,
-    issue_from_vault,
     monitoring,
     scrape_job,
     send_test_alert,
     set_up,
-    start_pki,
     until_scraped,
     write_job,
 )
 from raft_exporter.demo.cluster import until
-from tests.systems.setup_hosts import FOLDER, YES, copy_of, refusal
+from tests.systems.setup_hosts import CURL, FOLDER, YES, copy_of, refusal
 
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
@@ -45,13 +44,14 @@ def until_well(*machines, more=""):
         )
 
 
-def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
-    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault") as (cluster,):
+def test_the_guide_with_certificates_from_an_intermediate_ca_delivers_a_test_alert(tmp_path):
+    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
         first, second, third = machines
-        start_pki(first, cluster)
+        authority = trustme.CA().create_child_ca()
         for machine in machines:
-            issue_from_vault(machine, cluster)
-        output = set_up(*machines, tls=True)
+            machine.run(INSTALL)
+            issue_from(authority, machine)
+        output = set_up(*machines, options=WITH_TLS)
         assert copy_of(first, "web.password").strip() not in output
         with monitoring(first, scrape_job(output), files_from=second) as receiver:
             until_well(first)
@@ -83,36 +83,64 @@ def test_the_guide_with_certificates_from_vault_delivers_a_test_alert(tmp_path):
 
 
 def test_a_running_cluster_is_converted_with_only_the_page_for_a_killed_server(tmp_path):
-    with booted(3, tmp_path, "consul") as machines, clusters_on(machines, tmp_path, "consul"):
+    """The cluster is from the last release, and so are the rules and the Alertmanager file."""
+    with booted(3, tmp_path, "nomad") as machines, clusters_on(machines, tmp_path, "nomad"):
         first, second, third = machines
-        old = scrape_job(set_up(*machines))
-        authority = trustme.CA()
+        (built,) = (first.root / "root").glob("*.deb")
+        present, released = shutil.copy(built, tmp_path / "present.deb"), released_package(tmp_path)
         for machine in machines:
-            issue_from(authority, machine)
+            machine.run("rm raft-exporter_*.deb")
+            shutil.copy(released, machine.root / "root")
+        old = scrape_job(set_up(*machines))
+        first.variables = {}
         with monitoring(first, old) as receiver:
             until_scraped(first)
-            stopped = first.sh(YES + WITH_TLS)
+            for machine in machines:
+                machine.run(f"apt install --yes {present}")
+                assert "Nothing to change." in machine.run(YES)
+            stopped = first.sh(f"{YES} --tls")
             assert (stopped.returncode, "has no TLS yet" in stopped.stderr) == (1, True)
             new = scrape_job(stopped.stdout)
-            give_files_to_prometheus(first, first)
+            give_files_to_prometheus(first, first, new)
             write_job(first, old + new)
-            first.run(f"systemctl reload prometheus; {YES}{WITH_TLS}")
+            first.run(f"systemctl reload prometheus; {YES} --tls")
             join_file = (first.root / JOIN_FILE).read_text()
-            assert "add --tls-dir" in refusal(second, JOIN, join_file)
-            assert "needs its password" in refusal(second, YES + WITH_TLS)
+            assert "needs its password" in refusal(second, f"{YES} --tls")
             assert not within(NOTIFIED_WITHIN, lambda: receiver.notifications)
 
-            third.run("systemctl kill --signal KILL consul")
-            second.run(JOIN + WITH_TLS, join_file)
+            third.run("systemctl kill --signal KILL nomad")
+            second.run(JOIN, join_file)
             assert within(420.0, lambda: receiver.notifications)
-            third.run("systemctl restart consul")
-            require("n3 is converted", lambda: third.sh(JOIN + WITH_TLS, join_file).returncode == 0, 2.0)
+            third.run("systemctl restart nomad")
+            require("n3 is converted", lambda: third.sh(JOIN, join_file).returncode == 0, 2.0)
             until_well(*machines)
             write_job(first, new)
             first.run("systemctl reload prometheus")
             within(NOTIFIED_WITHIN, lambda: len(delivered(receiver)) > 1)
         assert delivered(receiver) == {("pager", "RaftQuorumAtRisk", "prod")}
-        assert "Nothing to change." in second.run(JOIN + WITH_TLS, join_file)
+        assert "Nothing to change." in second.run(JOIN, join_file)
+        assert "write_probe" not in copy_of(second, "raft-exporter.yml")
+
+
+def test_the_ca_is_replaced_without_a_notification(tmp_path):
+    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
+        first, *others = machines
+        trusted = "/etc/prometheus/raft-tls-prod/ca.crt"
+        create, join = re.findall(r"`(raft-exporter setup [^`]*--replace ca)`", SECURITY)
+        with monitoring(first, scrape_job(set_up(*machines))) as receiver:
+            until_scraped(first)
+            old = copy_of(first, "own-tls/ca.crt")
+            assert f"First append {FOLDER}/own-tls/ca.crt to {trusted}" in first.run(create)
+            first.run(f"cat {FOLDER}/own-tls/ca.crt >> {trusted}; systemctl reload prometheus")
+            for each in others:
+                each.run(join.replace("FILE", "-"), (first.root / JOIN_FILE).read_text())
+            first.run(f"cat {FOLDER}/own-tls/ca.crt > {trusted}; systemctl reload prometheus")
+            until_well(*machines)
+            assert not within(NOTIFIED_WITHIN, lambda: receiver.notifications)
+            assert first.run("curl --silent localhost:9090/api/v1/targets").count('"health":"up"') == 3
+        assert copy_of(first, "own-tls/ca.crt") != old
+        for each in others:
+            assert "raft_exporter_build_info" in first.run(f"{CURL} https://{each.address}:19641/metrics")
 
 
 def test_no_plain_sidecar_joins_unnoticed(tmp_path):
@@ -120,7 +148,8 @@ def test_no_plain_sidecar_joins_unnoticed(tmp_path):
     with booted(2, tmp_path, *systems) as machines, clusters_on(machines, tmp_path, *systems):
         first, second = machines
         consul = f"{YES} --system consul"
-        first.run(f"{INSTALL}{consul}")
+        first.run(f"{INSTALL}{consul} --no-tls")
+        assert "own-tls" not in first.run(f"{YES} --system nomad --dry-run")
         old_join_file = (first.root / JOIN_FILE).read_text()
         issue_from(authority, first, "n1.example")
         assert "It has n1.example" in refusal(first, consul + WITH_TLS)
@@ -133,9 +162,10 @@ def test_no_plain_sidecar_joins_unnoticed(tmp_path):
         join_file = (first.root / JOIN_FILE).read_text()
 
         second.run(INSTALL)
-        for command, answer in ((JOIN, old_join_file), (consul, "")):
+        for command, answer in ((JOIN, old_join_file), (f"{consul} --no-tls", "")):
             planned = second.sh(f"{command} --dry-run", answer, **first.variables)
             assert "will serve plain HTTP to anybody" in planned.stderr
+        assert "add --tls-dir" in refusal(second, JOIN, join_file)
         issue_from(trustme.CA(), second)
         assert "can't verify" in second.sh(f"{JOIN}{WITH_TLS} --dry-run", join_file).stderr
         issue_from(authority, second)

@@ -32,6 +32,7 @@ pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 EACH_SYSTEM = pytest.mark.parametrize("system", ["vault", "openbao", "consul", "nomad"])
 EACH_VAULT = pytest.mark.parametrize("system", ["vault", "openbao"])
 WITH_PROBE = f"{YES} --write-probe"
+WITHOUT_PROBE = f"{YES} --no-write-probe"
 PID = "systemctl show --property MainPID --value raft-exporter"
 ITEM = {"Items": {"a": "b"}}
 PROBES = {
@@ -96,10 +97,10 @@ def test_a_new_token_can_send_the_probe_and_no_other_write(system, tmp_path):
     with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
         (server,) = cluster.servers
         host.run(INSTALL)
-        asked = host.sh("raft-exporter setup --cluster prod --write-probe", "n\n").stdout
+        asked = host.sh("raft-exporter setup --cluster prod", "n\n").stdout
         assert "one Raft entry" in asked
         assert "cubbyhole/raft-exporter" in asked or "raft-exporter/probe" in asked
-        host.run(WITH_PROBE)
+        host.run(YES)
         require_only_the_probe(host, cluster)
 
         old = copy_of(host, "node.token")
@@ -121,7 +122,7 @@ def test_the_probe_is_turned_on_and_off_for_running_sidecars(system, tmp_path):
         first, second = machines
         for host in machines:
             host.run(INSTALL)
-        first.run(YES)
+        first.run(WITHOUT_PROBE)
         shutil.copy(first.root / JOIN_FILE, second.root / JOIN_FILE)
         second.run(JOIN)
         token, count = copy_of(first, "node.token"), tokens(cluster.servers[0])
@@ -138,7 +139,9 @@ def test_the_probe_is_turned_on_and_off_for_running_sidecars(system, tmp_path):
         for host, pid in zip(machines, before, strict=True):
             assert (api_of(host)["write_probe"], copy_of(host, "node.token")) == (True, token)
             assert host.run(PID) != pid
-            assert set(host.run(f"stat -c '%a %U:%G' {FOLDER}/*").splitlines()) == {"640 root:raft-exporter"}
+            assert set(host.run(f"stat -c '%a %U:%G' {FOLDER}/*.*").splitlines()) == {
+                "640 root:raft-exporter"
+            }
             assert host.run(f"find {FOLDER} -name '*setup*'") == ""
         assert tokens(cluster.servers[0]) == count
         require_only_the_probe(first, cluster)
@@ -170,7 +173,7 @@ def test_this_version_and_the_last_release_work_with_each_others_policy(system, 
         released = f"apt install --yes --allow-downgrades {released_package(tmp_path)}"
         first, second = (released, INSTALL) if is_upgrade else (INSTALL, released)
         host.run(first)
-        host.run(WITH_PROBE)
+        host.run(WITH_PROBE if is_upgrade else f"{WITH_PROBE} --no-tls")
         host.run(second)
         assert "worked" in probe_lines(host)
         assert "cant_tell" not in host.run("journalctl --unit raft-exporter")
@@ -201,7 +204,8 @@ def test_a_ready_token_works_after_the_permission_is_added_by_hand(system, tmp_p
     with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
         (server,) = cluster.servers
         with_command(host, server)
-        host.run(f"{YES}; mv {FOLDER}/node.token ready; rm /{CONFIG}")
+        host.run(f"{WITHOUT_PROBE}; mv {FOLDER}/node.token ready; rm /{CONFIG}")
+        assert "runs without the probe" in host.run(f"{YES} --token-file ready --dry-run 2>&1")
         ready = f"{WITH_PROBE} --token-file ready"
         assert f"needs the permission {SERVER_SYSTEMS[system].write_request.permission}" in refusal(
             host, ready
@@ -224,8 +228,9 @@ def test_consul_gets_a_token_if_anonymous_requests_may_only_read(tmp_path):
         server.call("PUT", "/v1/acl/policy", {"Name": "anonymous", "Rules": SERVER_SYSTEMS["consul"].policy})
         anonymous = "/v1/acl/token/00000000-0000-0000-0000-000000000002"
         server.call("PUT", anonymous, {"Policies": [{"Name": "anonymous"}]})
-        assert "node.token" not in host.run(f"{INSTALL}{YES} --dry-run")
-        host.run(WITH_PROBE)
+        assert "node.token" not in host.run(f"{INSTALL}{WITHOUT_PROBE} --dry-run")
+        assert "runs without the probe" in host.run(f"{YES} --dry-run 2>&1", CONSUL_HTTP_TOKEN=None)
+        host.run(YES)
         assert probe_works(host, cluster)
 
 
@@ -236,5 +241,5 @@ def test_nomad_without_variables_gets_a_clear_message(tmp_path, monkeypatch):
         message = "needs the variables of Nomad 1.4 or later, and this server has 1.3."
         host.run(INSTALL)
         assert message in refusal(host, WITH_PROBE)
-        host.run(YES)
+        assert message in host.run(f"{YES} 2>&1")
         assert message in refusal(host, WITH_PROBE)

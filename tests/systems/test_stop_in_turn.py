@@ -10,12 +10,11 @@ from contextlib import ExitStack, closing, contextmanager
 from itertools import pairwise
 
 import pytest
-import trustme
 
 from lab.machines import booted, on_workstation
 from lab.timeline import Timeline
 from lab.waiting import require, within
-from lab.walkthrough import INSTALL, clusters_on, issue_from, set_up
+from lab.walkthrough import clusters_on, set_up
 from lab.writer import Writer
 from tests.systems.recipes import recipe
 
@@ -110,17 +109,13 @@ class Site:
 
 
 @contextmanager
-def site_of(systems, home, *, tls=False):
+def site_of(systems, home):
     with ExitStack() as stack:
         pool = stack.enter_context(ThreadPoolExecutor(3))
         machines = stack.enter_context(booted(3, home, *systems))
         clusters = stack.enter_context(clusters_on(machines, home, *systems))
         site = Site(machines, clusters, Timeline(home / "timeline.log"), pool)
-        authority = trustme.CA()
-        for host in machines if tls else ():
-            host.run(INSTALL)
-            issue_from(authority, host)
-        set_up(*machines, write_probe=False, tls=tls)
+        set_up(*machines, options=" --no-write-probe")
         for cluster in clusters:
             writer = stack.enter_context(closing(Writer(site.writes[cluster], site.timeline)))
             for host, server in zip(machines, cluster.servers, strict=True):
@@ -182,7 +177,7 @@ def test_simultaneous_stops_take_turns_and_no_repair_waits(system, tmp_path):
 
 def test_the_patch_loop_works_over_tls_and_only_a_useful_wait_delays_a_stop(tmp_path):
     (script,) = recipe("Patch all hosts from a workstation")
-    with site_of(["nomad"], tmp_path, tls=True) as site:
+    with site_of(["nomad"], tmp_path) as site:
         addresses = " ".join(each.address for each in site.hosts)
         script = script.replace("10.0.0.1 10.0.0.2 10.0.0.3", addresses).replace("apt-get upgrade", "echo")
         program = f'cd {tmp_path}; raft-exporter() {{ {sys.executable} -m raft_exporter "$@"; }}\n'

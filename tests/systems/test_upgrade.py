@@ -39,7 +39,7 @@ def test_a_server_that_dies_during_the_upgrade_pages_once_and_a_host_can_roll_ba
         for host in machines:
             host.run("rm raft-exporter_*.deb")
             shutil.copy(released, host.root / "root")
-        job = scrape_job(set_up(*hosts))
+        job = scrape_job(set_up(*hosts, options=" --write-probe"))
         for host in hosts:
             host.run(
                 f"sed -i 's/restart_time: 5m/restart_time: 45s/' /{CONFIG}; systemctl reload raft-exporter"

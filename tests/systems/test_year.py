@@ -142,7 +142,7 @@ def test_a_year_of_routine_work_sends_nothing_and_a_dead_server_still_pages(syst
         for host in (*site.hosts, site.prometheus):
             host.run("rm raft-exporter_*.deb")
             shutil.copy(released, host.root / "root")
-        job = scrape_job(set_up(*site.hosts, write_probe=False))
+        job = scrape_job(set_up(*site.hosts))
         site.prometheus.run(INSTALL)
         receiver = stack.enter_context(monitoring(site.prometheus, job))
 

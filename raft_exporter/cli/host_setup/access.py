@@ -53,7 +53,7 @@ def check_access(plan: SidecarPlan, options: SetupOptions) -> None:
         _check_certificate(plan, certificate)
     if plan.write_probe:
         plan_permission(plan, options)
-    else:
+    if not plan.write_probe:
         check_unused_permission(plan)
 
 
@@ -64,6 +64,8 @@ def _needs_new_token(plan: SidecarPlan, options: SetupOptions) -> bool:
     if NODE_TOKEN not in files.wanted:
         if plan.unit.config.exists() or plan.system.needs_token(plan.api):
             return True
+        if plan.is_probe_optional and not shell.has_token(plan.system):
+            return False
         return plan.write_probe and is_probe_refused(plan)
     return "token" in options.replace and not _is_renewed(plan)
 

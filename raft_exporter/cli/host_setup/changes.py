@@ -32,6 +32,7 @@ from raft_exporter.cli.host_setup.files import (
     write_file,
 )
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
+from raft_exporter.cli.host_setup.own_ca import AUTHORITY_FILE, Authority
 from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.sidecar_config import WRITE_PROBE_LINE
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan, own_paths, own_web_file
@@ -78,7 +79,9 @@ def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[Se
     """
     user = _user()
     changes = [change for plan in plans for change in _files(plan, user)]
+    issuing = {plan.unit: list(_own_tls(plan, user)) for plan in plans}
     for plan in plans:
+        changes += issuing[plan.unit]
         if plan.tls and plan.tls.web_text:
             path = own_web_file(plan.unit)
             text = f"write {path}, for TLS with the files in {plan.tls.folder}, and for the password"
@@ -98,7 +101,9 @@ def changes_for(plans: Sequence[SidecarPlan], join_file: Path | None) -> list[Se
             lines = [f"{key}: {value}" for key, value in plan.tls.keys.items()]
             set_keys = partial(_set_keys, plan.unit.config, plan.tls.keys)
             changes.append(SetupChange(f"in {plan.unit.config}, set", set_keys, lines))
-    return changes + [change for plan in plans for change in _service(plan)]
+    return changes + [
+        change for plan in plans for change in _service(plan, has_new_certificate=bool(issuing[plan.unit]))
+    ]
 
 
 def delete_old_versions(plan: SidecarPlan) -> None:
@@ -123,9 +128,46 @@ def _set_keys(path: Path, keys: Mapping[str, str]) -> None:
     rewrite_file(path, with_keys(read_text(path), keys, path))
 
 
-def write_password(plan: SidecarPlan) -> None:
-    """Write the password ahead of all other changes, so that Prometheus can get it first."""
-    _write(plan.files, PASSWORD, _user().group)
+def write_files_for_prometheus(plan: SidecarPlan) -> None:
+    """Write the password and the CA ahead of all other changes, so that Prometheus can get them first."""
+    user = _user()
+    _write(plan.files, PASSWORD, user.group)
+    for change in _own_tls(plan, user):
+        change.make()
+
+
+def _own_tls(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
+    """Yield the change that writes the sidecars' own CA and this host's certificate, unless all is right."""
+    if plan.tls is None or plan.tls.authority is None:
+        return
+    outdated = partial(_outdated_tls_files, plan, plan.tls.folder, plan.tls.authority, user)
+
+    def write() -> None:
+        # Decide again, because the members may be known only now, with the new token.
+        for path, text in outdated().items():
+            write_file(path, text, None if path.name == AUTHORITY_FILE else user.group)
+
+    if names := [path.name for path in outdated()]:
+        whose = "a new CA for these sidecars" if plan.tls.has_new_authority else "the sidecars' CA"
+        host = ", ".join(plan.own_hosts) or "this host"
+        text = f"write {', '.join(names)} in {plan.tls.folder}: {whose}, and a certificate for {host}"
+        yield SetupChange(text, write)
+
+
+def _outdated_tls_files(
+    plan: SidecarPlan, folder: Path, authority: Authority, user: _User
+) -> dict[Path, str]:
+    def is_right(path: Path, text: str) -> bool:
+        if not path.is_file() or path.read_bytes() != text.encode():
+            return False
+        if path.name == AUTHORITY_FILE:
+            return path.stat().st_uid == os.geteuid() and not path.stat().st_mode & (
+                stat.S_IRWXG | stat.S_IRWXO
+            )
+        return not user.is_locked_out_of(path)
+
+    wanted = authority.files(folder, plan.certificate_names)
+    return {folder / name: text for name, text in wanted.items() if not is_right(folder / name, text)}
 
 
 def _files(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
@@ -240,7 +282,7 @@ def _existing_join_text(path: Path) -> str:
     raise SetupError(f"{path} exists, and is not a join file: choose another with --export")
 
 
-def _service(plan: SidecarPlan) -> Iterator[SetupChange]:
+def _service(plan: SidecarPlan, *, has_new_certificate: bool) -> Iterator[SetupChange]:
     unit = plan.unit
     if not _systemctl("cat", unit):
         raise SetupError(f"systemd does not run, or has no unit {unit.name}: {_INSTALL}")
@@ -254,6 +296,7 @@ def _service(plan: SidecarPlan) -> Iterator[SetupChange]:
         or plan.replaced_kinds
         or plan.administrator
         or plan.turns_on_write_probe
+        or has_new_certificate
         # A reload would leave the plain connections open.
         or (plan.tls and (plan.tls.converts or plan.tls.keys))
     ):

@@ -21,8 +21,8 @@ from raft_exporter.cli.host_setup.files import (
 )
 from raft_exporter.runtime.errors import RaftExporterError
 
-KINDS: Final = {"token": (NODE_TOKEN,), "tls": TLS_FILES, "secrets": (*OWN_SECRETS, PASSWORD)}
-"""The files for each value of ``--replace``."""
+KINDS: Final = {"token": (NODE_TOKEN,), "tls": TLS_FILES, "secrets": (*OWN_SECRETS, PASSWORD), "ca": ()}
+"""The files for each value of ``--replace``. The sidecars' own CA, "ca", is not among these files."""
 _RANDOM: Final = "setup"
 
 

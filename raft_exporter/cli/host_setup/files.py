@@ -22,7 +22,7 @@ NODE_TOKEN: Final = "node.token"  # noqa: S105 - the name of the file
 WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
 SECRET: Final = "sidecars.secret"  # noqa: S105 - the name of the file
 PASSWORD: Final = "web.password"  # noqa: S105 - the name of the file
-"""The password for Prometheus and people. Only a sidecar with ``--tls-dir`` has it."""
+"""The password for Prometheus and people. Only a sidecar with TLS has it."""
 CA, CERT, KEY = "ca.pem", "client.pem", "client.key"
 OWN_SECRETS: Final = (SECRET, WEB_TOKEN)
 """The files with random secrets that ``setup`` generates, and that all sidecars of a cluster share."""

@@ -16,6 +16,7 @@ from raft_exporter.config.schema import MAX_RESTART_TIME
 from raft_exporter.runtime.errors import SetupError
 
 DEFAULT_JOIN_FILE: Final = Path("raft-exporter.join")
+JOIN_ORIGIN: Final = "the join file"
 
 
 @dataclass(frozen=True)
@@ -36,6 +37,8 @@ class SharedSettings:
     expected_voters: Annotated[int, Meta(ge=1, le=MAX_VOTERS)] | None = None
     write_probe: bool | UnsetType = UNSET
     """True if the sidecar has the write probe. Otherwise, the file omits this field."""
+    ca: str | UnsetType = field(default=UNSET, repr=False)
+    """The key and the certificate of the sidecars' own CA, as PEM. Without such a CA, the file omits it."""
 
 
 class _JoinFile(Struct):

@@ -17,6 +17,7 @@ from raft_exporter.cli.host_setup.tls_folder import CA_FILE
 from raft_exporter.cli.host_sidecars import sidecar_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.checks.needs import DISK
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.this_host import is_this_host
@@ -30,8 +31,11 @@ _OF_MEMBER: Final = re.compile(r"(sidecar of|Raft port of|members for|clock of) 
 _OTHER_SECRET: Final = {HINTS[reason] for reason in ("unauthorized", "unproved", "wrong_proof")}
 
 
-def run_doctor(plan: SidecarPlan) -> bool:
-    """Show what ``doctor`` finds, and return whether the sidecar on this host works. It reads no log."""
+def run_doctor(plan: SidecarPlan, *, replaces_ca: bool) -> bool:
+    """Show what ``doctor`` finds, and return whether the sidecar on this host works. It reads no log.
+
+    While the user ``replaces_ca`` host by host, another CA on the other hosts is no fault.
+    """
     client = SidecarClient(sidecar_of(plan.unit).url)
     checks = _settled_checks(client)
     name, own_name = plan.unit.name, client.name_of(client.cluster().node.id or "")
@@ -39,7 +43,9 @@ def run_doctor(plan: SidecarPlan) -> bool:
     failed = [each for each in checks if each.ok is False]
     own = [each for each in failed if _member_of(each) in {"", own_name}]
     sidecars = {_member_of(each): each for each in checks if each.name.startswith("sidecar of ")}
-    rejecting = [member for member, each in sidecars.items() if each.hint in _OTHER_SECRET]
+    shares_ca = plan.tls is not None and plan.tls.authority is not None and not replaces_ca
+    signs = {*_OTHER_SECRET, *([CERTIFICATE_HINTS[Sign.OTHER_CA]] if shares_ca else [])}
+    rejecting = [member for member, each in sidecars.items() if each.hint in signs]
     absent = [member for member, each in sidecars.items() if each.ok is False and member not in rejecting]
     if own:
         is_unfinished = plan.files.replaced or plan.turns_on_write_probe
@@ -48,7 +54,7 @@ def run_doctor(plan: SidecarPlan) -> bool:
         return False
     if rejecting and not any(each.ok for each in sidecars.values()):
         show(
-            f"{name} runs, but its secret differs from that on {', '.join(rejecting)}. Run raft-exporter "
+            f"{name} runs, but its secrets differ from those on {', '.join(rejecting)}. Run raft-exporter "
             "setup --export raft-exporter.join on a host that works. Use that file with --join and --replace "
             "secrets on the others."
         )
@@ -106,7 +112,7 @@ def other_hosts(plans: Sequence[SidecarPlan], join_file: Path, replace: Collecti
     ``replace`` has the kinds of files that have changed, which the other hosts must replace too.
     """
     options = "".join(f" --replace {kind}" for kind in sorted(replace))
-    if folder := next((plan.tls.folder for plan in plans if plan.tls), None):
+    if folder := next((plan.tls.folder for plan in plans if plan.tls and not plan.tls.authority), None):
         options += f" --tls-dir {shlex.quote(str(folder))}"
     yield f"Copy {join_file.absolute()} to {_other_servers(plans)}, and run there:"
     yield f"  raft-exporter setup --join {shlex.quote(join_file.name)}{options}"
@@ -169,12 +175,22 @@ def _files_for_prometheus(plan: SidecarPlan) -> Iterator[str]:
         )
 
 
+def new_ca(plans: Sequence[SidecarPlan]) -> Iterator[str]:
+    """Yield the step that must come before the other hosts get a CA that replaces the old one."""
+    for plan in plans:
+        if plan.tls and plan.tls.has_new_authority:
+            yield (
+                f"First append {plan.tls.folder / CA_FILE} to {_prometheus_folder(plan) / CA_FILE} on the "
+                "Prometheus host. When all hosts have the new CA, remove the old one from that file."
+            )
+
+
 def conversion(plans: Sequence[SidecarPlan]) -> Iterator[str]:
     """Yield the order in which a running cluster gets TLS, and the scrape job that must come first."""
     yield "To turn on TLS without a gap in the monitoring, keep this order:"
     yield "1. Pause patch jobs and other restarts: safe-to-restart can refuse until all hosts have TLS."
     yield "2. Add the job below to Prometheus, and reload it. Keep the old job, with the same cluster label."
-    yield "3. Convert this host, and right afterwards the others, with the new join file and --tls-dir."
+    yield "3. Convert this host, and right afterwards the others, with the new join file."
     yield "4. Remove the old job, and resume the patch jobs."
     yield ""
     yield from scrape_job(plans)

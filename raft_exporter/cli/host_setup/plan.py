@@ -26,9 +26,10 @@ from raft_exporter.cli.host_setup.files import (
     WEB_TOKEN,
     Content,
 )
-from raft_exporter.cli.host_setup.join_file import SharedSettings
+from raft_exporter.cli.host_setup.join_file import JOIN_ORIGIN, SharedSettings
 from raft_exporter.cli.host_setup.listener import find_listener, with_tls
 from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
+from raft_exporter.cli.host_setup.own_ca import own_folder
 from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import RESTART_TIME, configuration_text
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token, own_paths
@@ -41,7 +42,6 @@ from raft_exporter.config.durations import format_duration
 from raft_exporter.runtime.errors import SetupError, TlsFilesError
 from raft_exporter.runtime.units import PLAIN, Unit, units
 
-_JOIN_FILE: Final = "the join file"
 _TLS_KEYS: Final = {CA: "ca_file", CERT: "cert_file", KEY: "key_file"}
 
 
@@ -61,13 +61,15 @@ def plan_host(
             if unit in configs:
                 plan = _existing(server.system, unit, configs[unit], options, folder)
             else:
-                plan = _new(server, unit, taken, options, folder)
+                plan = _new(server, unit, taken, options, folder, configs=configs)
         except TlsFilesError as error:
             advice = _how_to_get(error.file, server.system, unit, configs.get(unit), options)
             raise SetupError(f"{error}: {advice}") from error
         if plan.files.has_new_secrets:
             refuse_second_secret(plan)
         port_tls.add_to(plan, folder, configs, options)
+        if plan.tls and options.tls is False:
+            plan.warnings.append(f"--no-tls has no effect on {unit.name}: its cluster already uses TLS")
         plan.warnings += _differences(plan.files)
         taken.add(plan.port)
         plans.append(plan)
@@ -155,13 +157,14 @@ def _existing(
     plan = SidecarPlan(
         system, unit, cluster, port_of(config), connection, files, config.cluster, warnings=warnings
     )
+    plan.shared_name = config.reports.tls.server_name
     if options.token and NODE_TOKEN not in paths:
         raise SetupError(f"the sidecar would not read --token-file: {how_to_name_token(plan)}")
     plan.write_probe = api.write_probe or options.wants_write_probe(system.name)
     check_access(plan, options)
     if plan.write_probe and not api.write_probe:
         plan.edited_config = edited_config(plan)
-    plan.warnings += _without_effect(plan, config, options)
+    plan.warnings += _without_effect(plan, config, options, tls_dir)
     return plan
 
 
@@ -216,7 +219,9 @@ def _how_to_get(
     return f"{there}. Then join with that file{' and --replace tls' if config else ''}"
 
 
-def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) -> Iterator[str]:
+def _without_effect(
+    plan: SidecarPlan, config: Config, options: SetupOptions, tls_dir: Path | None
+) -> Iterator[str]:
     """Yield a warning for each option, or value in the join file, that the existing sidecar will not use.
 
     For example, ``setup`` does not change ``cluster.name`` in an existing configuration. So ``--cluster``
@@ -235,8 +240,11 @@ def _without_effect(plan: SidecarPlan, config: Config, options: SetupOptions) ->
         yield f"the other hosts use port {joined.port}: set it in web.listen and reports.url of {file}"
     if joined and (unused := ", ".join(sorted(joined.files.keys() - plan.files.paths.keys()))):
         yield f"the join file has {unused}, which {file} does not use"
+    if options.write_probe is False and plan.write_probe:
+        yield f"the write probe stays on: to turn it off, set node.api.write_probe to false in {file}"
     for kind in options.replace:
-        if plan.files.paths.keys().isdisjoint(KINDS[kind]):
+        is_own_ca = kind == "ca" and tls_dir == own_folder(plan.unit)
+        if not is_own_ca and plan.files.paths.keys().isdisjoint(KINDS[kind]):
             yield f"--replace {kind} has no effect on {plan.unit.name}: {file} names no such file"
 
 
@@ -249,7 +257,13 @@ def _differences(files: SidecarFiles) -> Iterator[str]:
 
 
 def _new(
-    server: LocalServer, unit: Unit, taken: Collection[int], options: SetupOptions, tls_dir: Path | None
+    server: LocalServer,
+    unit: Unit,
+    taken: Collection[int],
+    options: SetupOptions,
+    tls_dir: Path | None,
+    *,
+    configs: Mapping[Unit, Config],
 ) -> SidecarPlan:
     system, joined, paths = server.system, options.joined.get(server.system.name), own_paths(unit)
     if not tls_dir:
@@ -266,7 +280,10 @@ def _new(
     paths = {name: path for name, path in paths.items() if name not in TLS_FILES or name in listener.files}
     files = choose(paths, given, options.replace)
     plan = SidecarPlan(system, unit, cluster, _port(joined, taken), listener.api, files)
-    plan.write_probe = options.wants_write_probe(system.name)
+    # A later system on a host follows the sidecars that it has.
+    has_probe_by_default = not configs or any(each.node.api.write_probe for each in configs.values())
+    plan.is_probe_optional = has_probe_by_default and not joined and options.write_probe is None
+    plan.write_probe = plan.is_probe_optional or options.wants_write_probe(system.name)
     check_access(plan, options)
     api = plan.administrator.api if plan.administrator else plan.with_token
     restart_time = options.restart_time_of(system.name)
@@ -292,7 +309,7 @@ def _new(
 
 def _given(system: ServerSystem, options: SetupOptions) -> dict[str, Content]:
     joined = options.joined.get(system.name)
-    given = {name: Content(text, _JOIN_FILE) for name, text in joined.files.items()} if joined else {}
+    given = {name: Content(text, JOIN_ORIGIN) for name, text in joined.files.items()} if joined else {}
     return given | ({NODE_TOKEN: options.token} if options.token else {})
 
 

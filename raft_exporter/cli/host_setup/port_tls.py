@@ -3,7 +3,6 @@
 The other TLS files of ``setup``, such as ``ca.pem``, are for the connection to the server's API.
 """
 
-import socket
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from http import HTTPStatus
@@ -15,8 +14,10 @@ import requests
 import yaml
 from msgspec.structs import replace
 
-from raft_exporter.cli.host_setup.files import PASSWORD, read_text
-from raft_exporter.cli.host_setup.other_hosts import encrypted_sidecars
+from raft_exporter.cli.host_setup.files import PASSWORD, Content, read_text
+from raft_exporter.cli.host_setup.join_file import JOIN_ORIGIN
+from raft_exporter.cli.host_setup.other_hosts import encrypted_sidecars, refuse_second_secret
+from raft_exporter.cli.host_setup.own_ca import AUTHORITY_FILE, Authority, own_folder
 from raft_exporter.cli.host_setup.sandbox import require_readable
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_setup.sidecar_plan import PortTls, SetupOptions, SidecarPlan, own_web_file
@@ -34,7 +35,6 @@ from raft_exporter.cli.host_sidecars import USUAL_PORTS, sidecar_of
 from raft_exporter.config import Config
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError, SetupError
-from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.runtime.units import Unit
 from raft_exporter.web.client import Credentials, SidecarClient, cause_of
 
@@ -55,27 +55,48 @@ def choose_folder(
 ) -> Path | None:
     """Return the folder with the certificate for the sidecar ``unit``, or None if ``setup`` gives it none.
 
-    ``--tls-dir`` decides. Without it, an existing sidecar stays as it is, and a new one gets the folder of
-    the host's other sidecars, unless its join file is for a cluster without TLS. SetupError if the join file
-    demands TLS, and there is no folder.
+    An option decides, and otherwise the join file. Without both, an existing sidecar stays as it is.
+    SetupError if the sidecar must have TLS, and ``setup`` can't give it.
     """
     config, joined = configs.get(unit), options.joined.get(system.name)
-    is_demanded = joined is not None and PASSWORD in joined.files
-    own = _folder_of(unit, config) if config else None
-    if config and not own and (config.web.config_file or config.reports.sidecars) and options.tls_dir:
+    present = _folder_of(unit, config) if config else None
+    if config and not options.tls_dir and (present or _uses_https(config)):
+        return present
+    if options.tls_dir:
+        folder: Path | None = options.tls_dir
+    elif options.joined_ca(system.name):
+        folder = own_folder(unit)
+    elif joined and PASSWORD in joined.files:
+        folder = None if config else _supplied_folder(configs)
+        if folder is None:
+            raise SetupError(
+                f"the sidecars of {system.title} use TLS: add --tls-dir with a folder that has this host's "
+                f"{CERT_FILE}, {KEY_FILE} and {CA_FILE}"
+            )
+    elif config or joined or options.tls is False:
+        folder = own_folder(unit) if options.tls else None
+    else:
+        folder = _folder_for_new_cluster(unit, configs, options)
+    if folder and config and not present and (config.web.config_file or config.reports.sidecars):
         raise SetupError(
             f"{unit.config} has its own web.config_file or reports.sidecars, and setup does not change them: "
-            "remove them, or leave out --tls-dir"
-        )
-    folder = options.tls_dir or own
-    if folder is None and config is None and (is_demanded or joined is None):
-        folder = next(filter(None, (_folder_of(*each) for each in configs.items())), None)
-    if folder is None and is_demanded and not (config and _uses_https(config)):
-        raise SetupError(
-            f"the sidecars of {system.title} use TLS: add --tls-dir with a folder that has this host's "
-            f"{CERT_FILE}, {KEY_FILE} and {CA_FILE}"
+            "remove them, or turn on TLS by hand"
         )
     return folder
+
+
+def _folder_for_new_cluster(unit: Unit, configs: Mapping[Unit, Config], options: SetupOptions) -> Path | None:
+    """Return the folder for a new cluster. A later system on a host follows the sidecars that it has."""
+    is_plain_host = configs and not any(_folder_of(*each) for each in configs.items())
+    if is_plain_host and not options.tls:
+        return None
+    return _supplied_folder(configs) or own_folder(unit)
+
+
+def _supplied_folder(configs: Mapping[Unit, Config]) -> Path | None:
+    """Return the folder that ``--tls-dir`` has given to a sidecar of this host."""
+    folders = ((_folder_of(unit, config), own_folder(unit)) for unit, config in configs.items())
+    return next((folder for folder, own in folders if folder not in {None, own}), None)
 
 
 def _folder_of(unit: Unit, config: Config) -> Path | None:
@@ -100,24 +121,70 @@ def add_to(
     if folder is None:
         plan.warnings += () if config else _plain_beside_tls(plan, configs)
         return
+    is_joining, is_own = plan.system.name in options.joined, folder == own_folder(plan.unit)
+    is_in_use = config is not None and _folder_of(plan.unit, config) == folder
     # A run for another purpose, such as a new token, must also work while the certificate is expired.
-    if options.tls_dir or config is None:
-        names = _own_names(plan, config)
-        check_folder(folder, names, is_in_use=config is not None and _folder_of(plan.unit, config) == folder)
-        require_readable(plan.unit, files_in(folder))
-        plan.warnings += folder_warnings(folder)
-        if not names:
-            plan.warnings.append(f"can't check the names in {folder / CERT_FILE}: the members are unknown")
-    is_joining = plan.system.name in options.joined
+    is_checked = not is_own and (options.tls_dir or config is None)
+    if is_checked:
+        _check_supplied(plan, folder, is_in_use=is_in_use)
     if plan.files.is_generated(PASSWORD):
         _refuse_second_password(plan, is_joining=is_joining)
-    elif options.tls_dir or config is None:
+    elif is_checked:
         plan.warnings += _misfits(plan, folder, config)
     keys = _missing_keys(plan.unit, config, folder) if config else {}
     if keys:
         with_keys(read_text(plan.unit.config), keys, plan.unit.config)  # fail now, before any change
     converts = config is not None and (_folder_of(plan.unit, config) is None or _still_runs_plain(plan.unit))
     plan.tls = PortTls(folder, _web_text(plan, folder), keys, converts, converts and not is_joining)
+    if is_own:
+        known = _known_authority(plan, options, is_in_use=is_in_use)
+        plan.tls = plan.tls._replace(authority=known or Authority.create(), has_new_authority=known is None)
+        if plan.hosts and not plan.own_hosts:
+            plan.warnings.append(
+                "no member's Raft address belongs to this host, as behind NAT, so its certificate names all "
+                "members. If this server is not a member yet, run setup again when it is"
+            )
+
+
+def _check_supplied(plan: SidecarPlan, folder: Path, *, is_in_use: bool) -> None:
+    """Check the folder of ``--tls-dir``."""
+    names = plan.certificate_names
+    check_folder(folder, names, is_in_use=is_in_use)
+    require_readable(plan.unit, files_in(folder))
+    plan.warnings += folder_warnings(folder)
+    if not names:
+        plan.warnings.append(f"can't check the names in {folder / CERT_FILE}: the members are unknown")
+
+
+def _known_authority(plan: SidecarPlan, options: SetupOptions, *, is_in_use: bool) -> Authority | None:
+    """Return the sidecars' own CA, from this host or the join file. None if this host is to create it.
+
+    SetupError if a new CA would separate this sidecar from the others.
+    """
+    path, joined = own_folder(plan.unit) / AUTHORITY_FILE, options.joined_ca(plan.system.name)
+    given = Authority.parse(Content(joined, JOIN_ORIGIN)) if joined else None
+    is_replaced = "ca" in options.replace
+    if given and (is_replaced or "secrets" in options.replace or not is_in_use or not path.exists()):
+        return given
+    if is_replaced and plan.system.name in options.joined:
+        raise SetupError("the join file has no CA: leave out --replace ca")
+    if is_replaced and is_in_use:
+        return None
+    if path.exists():
+        stored = Authority.parse(Content(read_text(path), str(path)))
+        if given and given.certificate != stored.certificate:
+            plan.warnings.append(
+                f"{path} stays, although it differs from {JOIN_ORIGIN}. To replace it, add --replace ca"
+            )
+        return stored
+    if is_in_use or encrypted_sidecars(plan, {plan.port}):
+        raise SetupError(
+            f"this host lacks the sidecars' CA, {path}: run raft-exporter setup --export raft-exporter.join "
+            "on a host that has it, and use that file with --join here"
+        )
+    if plan.config_text and not options.tls:
+        refuse_second_secret(plan)  # this host has the secrets of a plain cluster, which is not a new one
+    return None
 
 
 def _still_runs_plain(unit: Unit) -> bool:
@@ -134,8 +201,8 @@ def _plain_beside_tls(plan: SidecarPlan, configs: Mapping[Unit, Config]) -> Iter
     if others:
         yield (
             f"{plan.unit.name} will serve plain HTTP to anybody, although other sidecars use TLS "
-            f"({', '.join(others)}). Use --tls-dir, and a new join file from setup --export on such a host. "
-            "If TLS is configured by hand there, do the same here"
+            f"({', '.join(others)}). Use a new join file from setup --export on such a host, or add --tls "
+            "for a new cluster. If TLS is configured by hand there, do the same here"
         )
 
 
@@ -143,8 +210,8 @@ def _refuse_second_password(plan: SidecarPlan, *, is_joining: bool) -> None:
     """Raise SetupError unless this host may choose the password. Prometheus has only one for a cluster."""
     if is_joining:
         raise SetupError(
-            "the join file is from a sidecar without TLS: run raft-exporter setup --tls-dir DIR "
-            "--export FILE on a host that has a sidecar, and use that file"
+            "the join file is from a sidecar without TLS: run raft-exporter setup with --tls or "
+            "--tls-dir on a host that has a sidecar, and use its new join file"
         )
     if others := encrypted_sidecars(plan, {plan.port}):
         raise SetupError(
@@ -169,24 +236,6 @@ def _misfits(plan: SidecarPlan, folder: Path, config: Config | None) -> Iterator
                 )
             elif isinstance(error.__cause__, requests.exceptions.SSLError):
                 yield f"with {tls.ca_file}, this host can't verify {address}: {cause_of(error.__cause__)}"
-
-
-def _own_names(plan: SidecarPlan, config: Config | None) -> list[str]:
-    """Return the names of which the certificate needs one: the host of this member's Raft address.
-
-    Behind NAT, no member's address belongs to this host. The host of any member then passes.
-    """
-    if config and config.reports.tls.server_name:
-        return [config.reports.tls.server_name]
-    return [host for host in plan.hosts if _leads_here(host)] or plan.hosts
-
-
-def _leads_here(host: str) -> bool:
-    with suppress(OSError, UnicodeError):
-        return is_this_host(host) or any(
-            is_this_host(str(each[4][0])) for each in socket.getaddrinfo(host, 0)
-        )
-    return False
 
 
 def _missing_keys(unit: Unit, config: Config, folder: Path) -> dict[str, str]:

@@ -100,6 +100,11 @@ def administrator(system: ServerSystem, identity: list[str], *, for_token: bool 
         ) from error
 
 
+def has_token(system: ServerSystem) -> bool:
+    """Return whether the shell has a token for the system's own command."""
+    return _token(system) is not None
+
+
 def address_variables(system: ServerSystem) -> Variables:
     """Return the variables with the address that the system's own command uses."""
     return next((each for each in system.variables if os.environ.get(each.address)), system.variables[0])

@@ -1,6 +1,8 @@
 """What the user gives to ``setup``, and what it decides for one sidecar."""
 
+import socket
 from collections.abc import Collection, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -11,11 +13,13 @@ from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.contents import SidecarFiles, kind_of
 from raft_exporter.cli.host_setup.files import FILE_NAMES, NODE_TOKEN, OWN_SECRETS, Content, old_version
 from raft_exporter.cli.host_setup.join_file import SharedSettings
+from raft_exporter.cli.host_setup.own_ca import Authority
 from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.runtime.units import Unit
 
 
@@ -23,6 +27,7 @@ class SetupOptions(NamedTuple):
     """The user's input to ``setup``.
 
     ``joined`` is the content of the join file, by system. ``replace`` has the values of ``--replace``.
+    ``write_probe`` and ``tls`` are None if the user has not chosen.
     """
 
     cluster: str | None
@@ -30,13 +35,19 @@ class SetupOptions(NamedTuple):
     joined: Mapping[str, SharedSettings]
     replace: Collection[str] = ()
     restart_time: float | None = None
-    write_probe: bool = False
+    write_probe: bool | None = None
     tls_dir: Path | None = None
+    tls: bool | None = None
 
     def wants_write_probe(self, system: str) -> bool:
-        """Return whether the option or the join file turns the write probe on."""
+        """Return whether the option, or else the join file, turns the write probe on."""
         joined = self.joined.get(system)
-        return self.write_probe or (joined is not None and joined.write_probe is True)
+        return joined.write_probe is True if joined and self.write_probe is None else bool(self.write_probe)
+
+    def joined_ca(self, system: str) -> str:
+        """Return the text of the sidecars' own CA in the join file. Empty if it has none."""
+        joined = self.joined.get(system)
+        return (joined and joined.ca) or ""
 
     def restart_time_of(self, system: str) -> float | None:
         """Return ``cluster.restart_time`` from the option, or else the join file. None if neither has it."""
@@ -57,6 +68,10 @@ class PortTls(NamedTuple):
     """Whether an existing sidecar gets TLS in this run."""
     is_first: bool = False
     """Whether that sidecar may be the first one of its cluster with TLS."""
+    authority: Authority | None = None
+    """The sidecars' own CA, from which this host issues its certificate. None if the user supplies one."""
+    has_new_authority: bool = False
+    """Whether this run has created that CA, which no other host and no Prometheus can have yet."""
 
 
 @dataclass
@@ -84,6 +99,8 @@ class SidecarPlan:
     warnings: list[str] = field(default_factory=list)
     write_probe: bool = False
     """Whether the sidecar will send the write probe."""
+    is_probe_optional: bool = False
+    """Whether the write probe is only the default, which ``setup`` leaves out if it lacks the permission."""
     token_may_write: bool = False
     """Whether ``setup`` has found a permission of the sidecar's token that is not known to be read-only."""
     why_no_write_probe: str = ""
@@ -94,6 +111,8 @@ class SidecarPlan:
     """The existing configuration with the key for the write probe. Empty if that file stays as it is."""
     tls: PortTls | None = None
     """The TLS of the sidecar's own port. None if it has none, or if it is configured by hand."""
+    shared_name: str | None = None
+    """``reports.tls.server_name``: the one name that the sidecars expect in all their certificates."""
 
     @property
     def turns_on_write_probe(self) -> bool:
@@ -105,6 +124,16 @@ class SidecarPlan:
     def hosts(self) -> list[str]:
         """The hosts of the cluster's members, sorted."""
         return sorted({parse_address(address)[0] for address in self.members})
+
+    @property
+    def own_hosts(self) -> list[str]:
+        """The host of this member's Raft address. Empty behind NAT, where no address belongs to this host."""
+        return [host for host in self.hosts if _leads_here(host)]
+
+    @property
+    def certificate_names(self) -> list[str]:
+        """The names of which the sidecar's certificate needs one. Behind NAT, those of all members."""
+        return [self.shared_name] if self.shared_name else self.own_hosts or self.hosts
 
     @property
     def replaced_kinds(self) -> set[str]:
@@ -142,7 +171,16 @@ class SidecarPlan:
             self.settings.restart_time or 0.0,
             self.settings.expected_voters,
             True if self.write_probe else UNSET,
+            self.tls.authority.text if self.tls and self.tls.authority else UNSET,
         )
+
+
+def _leads_here(host: str) -> bool:
+    with suppress(OSError, UnicodeError):
+        return is_this_host(host) or any(
+            is_this_host(str(each[4][0])) for each in socket.getaddrinfo(host, 0)
+        )
+    return False
 
 
 def own_paths(unit: Unit) -> dict[str, Path]:

@@ -38,10 +38,14 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
     plan.why_no_write_probe = system.why_no_write_probe(
         administrator.api if administrator else plan.with_token
     )
+    if plan.is_probe_optional and not plan.why_no_write_probe and _lacks_permission(plan):
+        plan.why_no_write_probe = (
+            f"its token lacks {_permission(plan)}. To get the probe, run setup with --write-probe"
+        )
     if plan.why_no_write_probe:
         plan.write_probe = False
     elif administrator is None:
-        if options.wants_write_probe(system.name) or options.token:
+        if not plan.is_probe_optional and (options.wants_write_probe(system.name) or options.token):
             _check_token(plan, options)
     elif administrator.can_add_probe_rule:
         # This run creates a new token for a sidecar that sends the write probe. So add the probe's rule to
@@ -50,6 +54,17 @@ def plan_permission(plan: SidecarPlan, options: SetupOptions) -> None:
         plan.policy_editor = administrator
     elif administrator.keeps_other_policy:
         plan.warnings.append(f"for the write probe, the policy {POLICY} needs {_permission(plan)}")
+
+
+def _lacks_permission(plan: SidecarPlan) -> bool:
+    """Return whether the write probe would need a change of an existing token or policy.
+
+    Other clusters can share that policy, such as federated regions, so only ``--write-probe`` changes it.
+    """
+    if plan.administrator is None:
+        return is_probe_refused(plan)
+    policy = plan.administrator.policy
+    return policy is not None and plan.system.lacks_probe_rule(policy)
 
 
 def check_unused_permission(plan: SidecarPlan) -> None:
@@ -140,7 +155,7 @@ def edited_config(plan: SidecarPlan) -> str:
 
 
 def check_versions(plans: Sequence[SidecarPlan], options: SetupOptions) -> None:
-    """Add a warning to each plan whose server is too old for the write probe.
+    """Add a warning to each plan whose server can't have the write probe.
 
     If the user has passed ``--write-probe`` and all servers are too old, raise SetupError instead.
     """

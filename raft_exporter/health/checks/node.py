@@ -549,7 +549,7 @@ _SIDECAR_SILENT: Final = Cause(
 
 _PARTLY_ENCRYPTED: Final = Cause(
     "partly_encrypted",
-    "On each host without TLS, run setup again, with --tls-dir and the join file of a host that has TLS.",
+    "On each host without TLS, run setup again, with the join file of a host that has TLS.",
     "Only some sidecars use TLS, so the one on {member} can't see all members.",
 )
 _CONVERSION_TIME: Final = 3600.0

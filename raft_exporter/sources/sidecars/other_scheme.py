@@ -20,9 +20,9 @@ _REMEMBERED: Final = 60.0
 _ASKED_EVERY: Final = 15.0
 """Seconds between two handshakes with a port that closes plain connections."""
 _TIMEOUT: Final = 1.0
-_PLAIN_THERE: Final = "it answers without TLS: run raft-exporter setup there with --join and --tls-dir"
+_PLAIN_THERE: Final = "it answers without TLS: run raft-exporter setup there, with a new join file"
 _PLAIN_HERE: Final = (
-    "it requires TLS, and this sidecar has none: run raft-exporter setup here with --join and --tls-dir, or "
+    "it requires TLS, and this sidecar has none: run raft-exporter setup here with a new join file, or "
     "set reports.url and reports.tls"
 )
 

@@ -68,7 +68,8 @@ def planned(folder, text=None, join=None, password=None, unit=PLAIN):
 @pytest.mark.parametrize(
     ("unit", "text", "join", "expected"),
     [
-        (PLAIN, None, None, None),
+        (PLAIN, PLAIN_TEXT, None, None),
+        (LATER, PLAIN_TEXT, None, None),
         (PLAIN, None, "plain", None),
         (PLAIN, OURS, None, "/d"),
         (PLAIN, OURS, "tls", "/d"),

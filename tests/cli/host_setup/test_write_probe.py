@@ -82,9 +82,9 @@ def nomad(tmp_path, monkeypatch):
     return server
 
 
-def planned(token=None, joined=None, system=NOMAD, **options):
+def planned(token=None, joined=None, system=NOMAD, cluster=None, **options):
     server = LocalServer(system, (("127.0.0.1", 4646),), "")
-    (found,) = plan.plan_host([server], [system.name], SetupOptions(None, token, joined or {}, **options))
+    (found,) = plan.plan_host([server], [system.name], SetupOptions(cluster, token, joined or {}, **options))
     return found
 
 
@@ -177,7 +177,7 @@ def test_a_new_configuration_calls_only_a_read_only_token_read_only(nomad, monke
     monkeypatch.setattr(plan, "_port", lambda *_: 19641)
     monkeypatch.setattr(type(NOMAD), "needs_token", lambda *_: True)
     server = LocalServer(NOMAD, (("127.0.0.1", 4646),), "")
-    (found,) = plan.plan_host([server], ["nomad"], SetupOptions("prod", None, {}))
+    (found,) = plan.plan_host([server], ["nomad"], SetupOptions("prod", None, {}, write_probe=False))
     assert ("node.token # read-only" in found.config_text) == is_read_only
 
 

@@ -4,5 +4,4 @@ raft_exporter_system: ""
 raft_exporter_setup_environment: {}
 raft_exporter_first_host: ""
 raft_exporter_replace: []
-raft_exporter_write_probe: false
 raft_exporter_tls_dir: ""

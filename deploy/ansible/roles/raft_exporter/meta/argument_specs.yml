@@ -31,20 +31,25 @@ argument_specs:
       raft_exporter_replace:
         description:
           - What to replace on all hosts. C(token) creates a new one, and C(tls) copies the files in the variables of the first host.
-          - C(secrets) gives the other hosts those of the first one.
+          - C(ca) creates a new CA for the sidecars. C(secrets) gives the other hosts the secrets and the CA of the first one.
         type: list
         elements: str
-        choices: [token, tls, secrets]
+        choices: [token, tls, ca, secrets]
         default: []
       raft_exporter_write_probe:
         description:
-          - Turn on the write probe, even on hosts that have a sidecar. It adds one permission to the policy, and one key to each configuration.
-          - C(false) does not turn it off. If the first host has the probe, the other hosts get it too.
+          - If it is not set, a new cluster gets the write probe, and an existing one stays as it is.
+          - C(true) turns it on, even on hosts that have a sidecar. That adds one permission to the policy, and one key to each configuration.
+          - C(false) leaves it out of a new cluster, and does not turn it off. If the first host has the probe, the other hosts get it too.
         type: bool
-        default: false
+      raft_exporter_tls:
+        description:
+          - If it is not set, a new cluster gets TLS and a password, with a CA for its sidecars alone. An existing one stays as it is.
+          - C(true) also converts an existing cluster. C(false) leaves TLS out of a new cluster, and does not turn it off.
+        type: bool
       raft_exporter_tls_dir:
         description:
-          - Turn on TLS and a password, even on hosts that have a sidecar. This folder on each host has its tls.crt, tls.key and ca.crt.
+          - Turn on TLS and a password with your own PKI, even on hosts that have a sidecar. This folder on each host has its tls.crt, tls.key and ca.crt.
           - An empty value does not turn TLS off.
         type: str
         default: ""

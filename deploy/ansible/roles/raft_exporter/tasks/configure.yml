@@ -35,7 +35,7 @@
           folder=$(mktemp --directory /run/setup.XXXXXXXX)
           trap 'rm -r "$folder"' EXIT
           trap 'exit 1' HUP INT TERM
-          raft-exporter setup --yes --cluster {{ raft_exporter_cluster | quote }} --export "$folder/join" {{ __raft_exporter_probe_option }} \
+          raft-exporter setup --yes --cluster {{ raft_exporter_cluster | quote }} --export "$folder/join" {{ __raft_exporter_switches }} \
             {{ __raft_exporter_tls_option }} \
             {{ __raft_exporter_system_option }} {{ __raft_exporter_replace_options | reject('search', 'secrets') | join(' ') }} >&2 </dev/null
           cat "$folder/join"
@@ -47,7 +47,7 @@
     - name: Show the result on the first host
       vars:
         __raft_exporter_output: "{{ __raft_exporter_first_setup.stderr | default('setup did not run') }}"
-        __raft_exporter_shown: '(?ms)^Copy \S+/ca.crt .*?$|^Add this to .*?(?=^\S|\Z)|^(?:raft-exporter: warning|When all hosts have TLS).*?$'
+        __raft_exporter_shown: '(?ms)^Copy \S+/ca.crt .*?$|^Add this to .*?(?=^\S|\Z)|^(?:raft-exporter: warning|When all hosts have TLS|First append).*?$'
       ansible.builtin.assert:
         that: __raft_exporter_first_setup.rc | default(1) == 0
         fail_msg: "{{ __raft_exporter_output | regex_replace('(?s)Copy /run/setup.*? on all hosts.', '') }}"

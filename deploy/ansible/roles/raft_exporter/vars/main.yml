@@ -1,6 +1,9 @@
 ---
 __raft_exporter_system_option: "{{ '--system ' ~ raft_exporter_system if raft_exporter_system else '' }}"
-__raft_exporter_probe_option: "{{ '--write-probe' if raft_exporter_write_probe | bool else '' }}"
+# The other hosts get these choices from the join file.
+__raft_exporter_switches: >-
+  {{ (raft_exporter_write_probe | bool) | ternary('--write-probe', '--no-write-probe') if raft_exporter_write_probe is defined else '' }}
+  {{ (raft_exporter_tls | bool) | ternary('--tls', '--no-tls') if raft_exporter_tls is defined else '' }}
 __raft_exporter_tls_option: "{{ '--tls-dir ' ~ (raft_exporter_tls_dir | quote) if raft_exporter_tls_dir else '' }}"
 __raft_exporter_replace_options: >-
   {{ (raft_exporter_replace.split(',') if raft_exporter_replace is string else raft_exporter_replace)
