@@ -108,6 +108,8 @@ def start(
     else:
         chosen = sidecars.system_of(member)
         clients = {chosen: sidecars.all()[chosen]}
+        if refusal := clients[chosen].change_refusal():
+            raise refusal  # before the wait, which can be long
 
     def agreeing() -> ServersBySystem:
         """Return the servers of other systems on the same host, which must allow the restart too.

@@ -5,7 +5,6 @@ import os
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from typing import Any, Final
-from urllib.parse import urlsplit
 
 import click
 
@@ -57,12 +56,6 @@ class SidecarChoice:
         self.url, self.system, self.tls = url, system, tls
         self._spare_urls = spare_urls
         self._credentials = _credentials()
-        plain = [each for each in (*spare_urls, url) if each and _is_plain_to_another_host(each)]
-        if plain and self._credentials.authorization():
-            secret = TOKEN if self._credentials.token else PASSWORD
-            urls = one_line(", ".join(plain))
-            text = f"{secret} travels unencrypted to {urls}. Use TLS, or run this on that host"
-            show(f"raft-exporter: warning: {text}", err=True)
         self._all = host_sidecars()
         self._on_host = self._all if any(each.unit.instance for each in self._all) else []
         """The sidecars of this host among which a command chooses.
@@ -138,7 +131,7 @@ class SidecarChoice:
     def _connect(self, url: str) -> SidecarClient:
         """Return the client for a URL. Within a cluster of this host, it uses the local sidecar's files."""
         given = self._credentials, self.tls
-        client = self._of_member(url) or SidecarClient(url, *given)
+        client = self._of_member(url) or SidecarClient(url, *given, warn=_warn)
         if own := next((each for each in self._all if each.is_at(url)), None):
             client.for_others = own.for_others(*given)
         return client
@@ -194,10 +187,8 @@ class SidecarChoice:
         return self.one()
 
 
-def _is_plain_to_another_host(url: str) -> bool:
-    with suppress(ValueError):  # the request reports an invalid URL
-        return url.startswith("http:") and urlsplit(url).port != 0 and not is_on_host(url)
-    return False
+def _warn(text: str) -> None:
+    show(f"raft-exporter: warning: {text}", err=True)
 
 
 def _members_of(client: SidecarClient) -> Sequence[MemberView]:

@@ -81,6 +81,8 @@ def test_alert(
     Also checks the targets, routes and inhibit rules, including those for tickets. Requires the sidecar's
     Unix socket, or RAFT_EXPORTER_TOKEN.
     """
+    if refusal := client.change_refusal():
+        raise refusal
     monitoring, journey = Prometheus(prometheus), _Journey(patience)
     is_early = monitoring.has_earlier_test()
     urls = [each for each in alertmanager if each] or _discovered(monitoring, patience)

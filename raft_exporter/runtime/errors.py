@@ -77,7 +77,10 @@ class StartError(RaftExporterError):
 
 
 class ClientError(RaftExporterError):
-    """A failed request to a running sidecar. ``status`` is the HTTP status of a refusal."""
+    """A failed request to a running sidecar.
+
+    ``status`` is the HTTP status of a refusal. It is also 403 for a change that the client refuses to send.
+    """
 
     def __init__(self, message: str, status: int | None = None) -> None:
         self.status = status

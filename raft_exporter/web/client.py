@@ -2,7 +2,7 @@
 
 import base64
 import ssl
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import cached_property
 from http import HTTPStatus
 from http.client import responses
@@ -13,6 +13,7 @@ import msgspec
 import requests
 from msgspec import Struct
 from msgspec.json import Decoder
+from msgspec.structs import replace
 from requests.adapters import HTTPAdapter
 from urllib3.connection import HTTPConnection
 from urllib3.connectionpool import HTTPConnectionPool
@@ -39,7 +40,7 @@ from raft_exporter.views.cluster_view import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.member_lookup import find_members
 from raft_exporter.views.wording import names
-from raft_exporter.web.client_tls import TlsAdapter, tls_fault
+from raft_exporter.web.client_tls import TlsAdapter, is_plain_to_another_host, tls_fault
 
 _TIMEOUT: Final = 5.0
 _PIECE: Final = 64 * 1024
@@ -56,6 +57,15 @@ _WRONG_TOKEN: Final = (
     "RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD instead)"
 )
 _WRONG_PASSWORD: Final = " (it rejects RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD)"  # noqa: S105
+_PASSWORD_ONLY: Final = (
+    " (set RAFT_EXPORTER_USER and RAFT_EXPORTER_PASSWORD: "  # noqa: S105
+    "the token is not sent to another host over plain HTTP)"
+)
+_NO_PLAIN_CHANGES: Final = (
+    "a change needs the operators' token, which is not sent to another host over plain HTTP. Run this as "
+    "root on that server, without --url, to use the sidecar's socket. Or use TLS and an https:// URL: "
+    "raft-exporter setup --tls converts a plain cluster"
+)
 _SOCKET_HINT: Final = f" (or run this as a user who may open {unix_socket.SOCKET})"
 _NO_ANSWER: Final = (requests.ConnectionError, requests.Timeout)
 _NO_ANSWER_HINT: Final = "Is the sidecar running? To ask another one, use --url"
@@ -127,10 +137,19 @@ class SidecarClient:
     """Sends requests to one sidecar. ``url`` is its base URL, or ``unix:/path`` for its socket.
 
     All methods raise ClientError if the request fails.
+
+    Plain HTTP to another host is readable on the network, so these rules apply to such a URL:
+
+    - The token is never sent, and a change fails without a request.
+    - The password is sent only after the sidecar has answered with status 401. ``warn`` then gets a warning.
     """
 
     def __init__(
-        self, url: str, credentials: Credentials = _NO_CREDENTIALS, tls: TlsConfig = _NO_TLS
+        self,
+        url: str,
+        credentials: Credentials = _NO_CREDENTIALS,
+        tls: TlsConfig = _NO_TLS,
+        warn: Callable[[str], None] = lambda _: None,
     ) -> None:
         self.url = url.rstrip("/")
         self.label = unix_socket.sidecar_at(self.url)
@@ -148,12 +167,19 @@ class SidecarClient:
             self._base = "http://localhost"
             self._session.mount(self._base, _SocketAdapter(url.removeprefix("unix:")))
         self._session.mount("https://", TlsAdapter(self.url, tls))
-        self._credentials = credentials
         self.for_others = credentials, tls
         """The credentials and the TLS settings with which :meth:`sidecars` connects."""
-        authorization = credentials.authorization()
-        if authorization is not None:
-            self._session.headers["Authorization"] = authorization
+        self._warn = warn
+        self._is_exposed = is_plain_to_another_host(self.url)
+        self._credentials = replace(credentials, token=None) if self._is_exposed else credentials
+        self._authorization = None if self._is_exposed else credentials.authorization()
+        """The ``Authorization`` header of the next request."""
+
+    def change_refusal(self) -> ClientError | None:
+        """Return the error with which each change fails before it is sent. None if changes are sent."""
+        if not self._is_exposed:
+            return None
+        return ClientError(f"can't send a change to {self.label}: {_NO_PLAIN_CHANGES}", HTTPStatus.FORBIDDEN)
 
     def cluster(self) -> ClusterView:
         """Return the state of the cluster."""
@@ -287,7 +313,22 @@ class SidecarClient:
         except (msgspec.DecodeError, UnicodeDecodeError) as error:
             raise ClientError(self._not_a_sidecar(str(error))) from error
 
-    def _fetch(
+    def _fetch(self, method: str, path: str, **request: Any) -> bytes:
+        """Return the body of the response. ``request`` has the keywords of :meth:`_send`."""
+        if method != "GET" and (refusal := self.change_refusal()):
+            raise refusal
+        try:
+            return self._send(method, path, **request)
+        except ClientError as error:
+            has_unsent_password = self._authorization != self._credentials.authorization()
+            if error.status != HTTPStatus.UNAUTHORIZED or not has_unsent_password:
+                raise
+        url = one_line(self.url)
+        self._warn(f"RAFT_EXPORTER_PASSWORD travels unencrypted to {url}. Use TLS, or run this on that host")
+        self._authorization = self._credentials.authorization()
+        return self._send(method, path, **request)
+
+    def _send(
         self,
         method: str,
         path: str,
@@ -301,6 +342,7 @@ class SidecarClient:
                 method,
                 f"{self._base}{path}",
                 params=query,
+                headers={"Authorization": self._authorization} if self._authorization else None,
                 json=body,
                 timeout=_TIMEOUT,
                 allow_redirects=False,
@@ -344,7 +386,9 @@ class SidecarClient:
 
     def _hint(self, method: str, status: int) -> str:
         hint = ""
-        if status == HTTPStatus.UNAUTHORIZED:
+        if status == HTTPStatus.UNAUTHORIZED and self._is_exposed:
+            hint = _WRONG_PASSWORD if self._authorization else _PASSWORD_ONLY
+        elif status == HTTPStatus.UNAUTHORIZED:
             # A password never allows a change, so it is not called wrong then.
             is_wrong_password = self._credentials.user is not None and method == "GET"
             hint = (
@@ -364,6 +408,11 @@ class FailoverClient(SidecarClient):
     def __init__(self, clients: Sequence[SidecarClient]) -> None:
         super().__init__(clients[0].url)
         self._clients = [*clients]
+
+    def change_refusal(self) -> ClientError | None:
+        """Return the present sidecar's error if changes are sent to none of the sidecars. Otherwise None."""
+        refusals = [each.change_refusal() for each in self._clients]
+        return refusals[0] if all(refusals) else None
 
     def _fetch(self, method: str, path: str, **request: Any) -> bytes:
         failures = []

@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError, NodeError
 from raft_exporter.runtime.text import one_line
+from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.runtime.unix_socket import LOCAL_URL
 from raft_exporter.sources.certificate_files import names_in
 from raft_exporter.sources.tls import is_plain_answer, sign_of, tls_context, unverified_context
@@ -74,6 +75,18 @@ def tls_greeting(host: str, port: int) -> TlsGreeting | None:
             return TlsGreeting(names_in(pem.encode()))
         return TlsGreeting([])
     return None
+
+
+def is_plain_to_another_host(url: str) -> bool:
+    """Return whether requests to ``url`` can cross the network without TLS. True for an invalid URL."""
+    if url.startswith(("https:", "unix:")):
+        return False
+    with suppress(OSError, ValueError):
+        host = urlsplit(url).hostname or ""
+        if is_this_host(host):
+            # The name alone is no proof: on the host vault-1, vault-1.dc2.example.org can be another host.
+            return not all(is_this_host(str(address[0])) for *_, address in socket.getaddrinfo(host, None))
+    return True
 
 
 def tls_fault(url: str, cause: BaseException) -> str:

@@ -69,9 +69,9 @@ def test_clear_sends_any_id_author_and_reason(sidecar):
 
 
 def test_a_rejected_change_is_a_one_line_error(requests_mock):
-    url = "http://n1:1/api/v1/overrides/n2"
+    url = "https://n1:1/api/v1/overrides/n2"
     requests_mock.put(url, status_code=404, json={"error": "expected a member\n\x1b[31m"})
-    error = failure(*SET, RAFT_EXPORTER_OVERRIDE_SET_URL="http://n1:1/")
+    error = failure(*SET, RAFT_EXPORTER_OVERRIDE_SET_URL="https://n1:1/")
     assert error == "raft-exporter: expected a member\\n\\x1b[31m"
 
 

@@ -138,24 +138,6 @@ def test_a_command_says_what_is_wrong_with_tls(name, scheme, message, tmp_path):
     assert "Is the sidecar running" not in error
 
 
-@pytest.mark.parametrize(
-    ("url", "variables", "secret"),
-    [
-        ("http://n2.example:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, "RAFT_EXPORTER_TOKEN"),
-        ("http://n2.example", {"RAFT_EXPORTER_USER": "ann", "RAFT_EXPORTER_PASSWORD": "hush"}, "PASSWORD"),
-        ("http://n2.example:19641", {"RAFT_EXPORTER_TOKEN": ""}, None),
-        ("https://n2.example:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, None),
-        ("http://127.0.0.1:19641", {"RAFT_EXPORTER_TOKEN": "hush"}, None),
-    ],
-)
-def test_a_secret_that_travels_unencrypted_gets_a_warning(url, variables, secret, requests_mock):
-    requests_mock.get(f"{url}/api/v1/overrides", json={"overrides": [], "elsewhere": []})
-    result = run("override", "list", "--url", url, **variables)
-    assert (result.exit_code, result.stdout) == (0, "no active overrides\n")
-    assert f"{secret} travels unencrypted to {url}" in result.stderr if secret else not result.stderr
-    assert "hush" not in result.stderr
-
-
 def test_the_test_alert_trusts_the_cas_of_the_system(requests_mock, tmp_path, monkeypatch):
     CA.cert_pem.write_to_path(tmp_path / "ca")
     for name in ("REQUESTS_CA_BUNDLE", "CURL_CA_BUNDLE"):

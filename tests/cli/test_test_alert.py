@@ -17,7 +17,7 @@ from tests.web.fake_sidecar import cluster, member
 pytestmark = pytest.mark.usefixtures("clock")
 
 SIDECAR, PROMETHEUS, MANAGER, SECOND = (
-    "http://sidecar",
+    "https://sidecar",
     "http://prometheus",
     "http://manager",
     "http://second",
