@@ -262,6 +262,8 @@ class Sidecar:
             missing_sources=self.health.missing_sources,
             store=config.store.path,
             is_in_pod=bool(self._namespace),
+            is_server_secured=self._node.is_api_secured,
+            urls=self._server.urls,
             store_errors=self.health.recent_store_errors,
             lag=self._lag,
             certificate_files=self._certificates.files,

@@ -25,7 +25,7 @@ from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
-from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
+from raft_exporter.views.api_responses import NOT_USED, PLAIN_PORT, Check, TroubledServer
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.web.client import SidecarClient
 
@@ -94,7 +94,7 @@ def doctor(
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in found]
     has_problem = diagnosis.has_problem
     verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
-    verdict += _summary(checks) if is_brief else []
+    verdict += _summary(checks, has_problem=has_problem) if is_brief else []
     details = [] if is_brief else [*_other_checks(checks)]
     if context.has_lost_data:
         verdict, details = [Paragraph(for_system(_AFTER_LOSS, client.system))], []
@@ -176,14 +176,16 @@ def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Sec
     return [Styled(text, "bold"), *warning]
 
 
-def _summary(checks: Sequence[Check]) -> Section:
+def _summary(checks: Sequence[Check], *, has_problem: bool) -> Section:
     """Return a short summary of the checks that do not fail.
 
     A table shows the hints about unusual settings. One line below it counts the passing checks, and names the
-    optional hints, such as those about unused features.
+    optional hints, such as those about unused features. During a problem, a plain port is only named too, to
+    leave the screen to the problem.
     """
     hints = [each for each in checks if each.ok is None and each.hint]
-    optional = [each for each in hints if each.text in _UNUSED or each.name == _BLIND_SPOT]
+    only_named = {_BLIND_SPOT, PLAIN_PORT} if has_problem else {_BLIND_SPOT}
+    optional = [each for each in hints if each.text in _UNUSED or each.name in only_named]
     notes = [each for each in hints if each not in optional]
     names = dict.fromkeys("blind spots" if each.name == _BLIND_SPOT else each.name for each in optional)
     passed = sum(each.ok is True for each in checks)

@@ -98,6 +98,8 @@ class NodeSources:
         """The node's settings with the API that the search has found. None unless a search has succeeded."""
         self.api_tls: TlsConfig | None = None
         """The TLS settings of the node's API, if it uses TLS."""
+        self.is_api_secured = False
+        """Whether the sidecar uses TLS or a token for the node's API."""
         self._take = take
         self._now = now
         self._sessions: dict[str, aiohttp.ClientSession] = {}
@@ -369,6 +371,7 @@ class NodeSources:
         node = self._found or config.node
         api, prometheus = replace(node.api, tls=tls_of(node.api)), config.telemetry.prometheus
         self.api_tls = api.tls if (api.url or "").startswith("https:") else None
+        self.is_api_secured = self.api_tls is not None or bool(api.token_file or api.login.role)
         if api.url is not None:
             self._api = NodeSource(
                 replace(

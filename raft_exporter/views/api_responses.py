@@ -161,6 +161,10 @@ class OverrideCleared(Struct, frozen=True, omit_defaults=True):
     store_error: str = ""
 
 
+PLAIN_PORT: Final = "sidecar port"
+"""The name of the check that notes a port without TLS."""
+
+
 class Check(Struct, frozen=True):
     """One check of the sidecar's set-up, which ``doctor`` prints as one line.
 

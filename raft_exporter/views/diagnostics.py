@@ -5,6 +5,7 @@ with a hint. They are not health checks, and raise no alert.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from urllib.parse import urlsplit
 
 from msgspec import Struct
 
@@ -43,7 +44,7 @@ from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of
 from raft_exporter.sources.node_api.write_probe import WriteProbe
-from raft_exporter.views.api_responses import NOT_USED, Check, Checkup, TroubledServer, WriteLoad
+from raft_exporter.views.api_responses import NOT_USED, PLAIN_PORT, Check, Checkup, TroubledServer, WriteLoad
 from raft_exporter.views.cluster_view import setting_for
 from raft_exporter.views.network import network_checks, network_warning
 from raft_exporter.views.served_name import lacks_name
@@ -122,6 +123,10 @@ class DiagnosticsInput(Struct, frozen=True):
     """The name to show in place of ``kind``, such as ``openbao``."""
     is_emptied: bool = False
     """Whether the server had data, and now runs without any."""
+    is_server_secured: bool = False
+    """Whether the sidecar uses TLS or a token for the server's API."""
+    urls: Sequence[str] = ()
+    """The URLs at which the sidecar listens."""
 
 
 _ADD_OBSERVER = "if it is your own Go service, embed the observer (observer/README.md)"
@@ -189,6 +194,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *_different_settings(state, around, now),
             *network_checks(state, now),
             *_missing_sources(state, around, now, api_fails=api_fails),
+            *_plain_port(around),
             *_sidecar(around),
         ),
         around.server if _needs_log(state, around, now) else None,
@@ -630,6 +636,21 @@ def _missing_sources(
     if unsupported:
         listed = ", ".join(dict.fromkeys(unsupported))
         yield Check("not supported", None, f"the server does not report what these checks need: {listed}")
+
+
+def _plain_port(around: DiagnosticsInput) -> Iterator[Check]:
+    """Yield a note if other hosts can read over plain HTTP what the server's API protects.
+
+    The note is not a failed check, because a firewall or a NetworkPolicy may protect the port.
+    """
+    plain = [urlsplit(url).netloc for url in around.urls if url.startswith("http:")]
+    if around.is_server_secured and not all(map(is_loopback, plain)):
+        hint = (
+            "a NetworkPolicy should allow only Prometheus and the other sidecars (docs/kubernetes.md)"
+            if around.is_in_pod
+            else "to add TLS and a password, run raft-exporter setup --tls (docs/security.md)"
+        )
+        yield Check(PLAIN_PORT, None, "plain HTTP, although the server's API is secured", hint)
 
 
 def _sidecar(around: DiagnosticsInput) -> Iterator[Check]:

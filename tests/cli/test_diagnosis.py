@@ -417,6 +417,13 @@ NOISE = [f"{TIME} [INFO] {one} {other} {'long ' * 100}" for one in WORDS[:2] for
 
 
 @pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize("works", [True, False])
+def test_the_hint_about_a_plain_port_leaves_the_screen_to_a_problem(doctor, works):
+    text = "".join(doctor(checks=[Check("sidecar port", None, "plain HTTP", "add TLS")], works=works))
+    assert ("sidecar port" in text, "add TLS" in text) == (True, works)
+
+
+@pytest.mark.usefixtures("terminal")
 def test_a_healthy_cluster_needs_fifteen_rows_and_an_option_shows_the_rest(doctor):
     note = Check("Raft address", None, "loopback", "change it")
     facts = {"checks": [*PASSING, *OPTIONAL, note], "works": True, "of_unit": [STOPPING, STARTED]}

@@ -472,3 +472,25 @@ def test_a_server_that_has_lost_its_data_is_sent_to_its_volume():
     facts = {"sources": ("node",), "node_error": "join it"}
     assert checks(table(), **facts)["API"].hint == "join it"
     assert checks(table(), **facts, is_emptied=True)["API"].hint.startswith("check that its data volume")
+
+
+@pytest.mark.parametrize(
+    ("urls", "is_secured", "has_hint"),
+    [
+        (["http://0.0.0.0:19641"], True, True),
+        (["http://127.0.0.1:19641", "http://[::]:19641"], True, True),
+        (["http://0.0.0.0:19641"], False, False),
+        (["https://0.0.0.0:19641"], True, False),
+        (["http://127.0.0.1:19641", "http://[::1]:19641"], True, False),
+    ],
+)
+def test_a_plain_port_beside_a_secured_server_gets_a_hint(urls, is_secured, has_hint):
+    assert ("sidecar port" in checks(table(), urls=urls, is_server_secured=is_secured)) is has_hint
+
+
+@pytest.mark.parametrize("is_in_pod", [False, True])
+def test_a_plain_port_fails_no_check_and_its_hint_fits_the_place(is_in_pod):
+    found = checks(table(), urls=["http://10.0.0.1:19641"], is_server_secured=True, is_in_pod=is_in_pod)
+    check = found["sidecar port"]
+    assert check.ok is None
+    assert ("NetworkPolicy" in check.hint, "setup --tls" in check.hint) == (is_in_pod, not is_in_pod)
