@@ -21,7 +21,7 @@ from tests.deploy.example_container import CONTAINER
 from tests.deploy.restricted import violations
 
 MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
-CA_VOLUME, RQLITE_CONFIG, POLICY = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]
+CA_VOLUME, POLICY, RQLITE_CONFIG = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)[:3]
 READ_ONLY = [(system, name) for system in ("vault", "openbao", "consul") for name in ("values", "values-tls")]
 VALUES = [*READ_ONLY, *((system, f"{name}-write-probe") for system, name in READ_ONLY)]
 
@@ -169,6 +169,17 @@ def test_the_documented_policy_adds_one_port_to_those_of_the_chart(system):
         return {each["port"] for rule in policy["spec"]["ingress"] for each in rule["ports"]}
 
     assert ports(yaml.safe_load(POLICY)) == ports({"server": {"networkPolicy": {}}}) | {19641}
+
+
+@pytest.mark.part("charts")
+def test_the_policy_for_consul_allows_each_port_of_the_pods():
+    resources = rendered("consul", EXAMPLES / "consul/values.yaml", {})
+    policy, pod = example("consul", "networkpolicy")["spec"], resources["StatefulSet"]["spec"]["template"]
+    assert "NetworkPolicy" not in resources
+    assert policy["podSelector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+    allowed = {(each["protocol"], each["port"]) for rule in policy["ingress"] for each in rule["ports"]}
+    ports = [each for container in pod["spec"]["containers"] for each in container["ports"]]
+    assert {(each.get("protocol", "TCP"), each["containerPort"]) for each in ports} <= allowed
 
 
 @pytest.mark.part("charts")
