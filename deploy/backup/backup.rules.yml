@@ -17,4 +17,4 @@ groups:
       severity: warning
     annotations:
       summary: "{{$labels.cluster}}: No backup has succeeded for more than a day."
-      description: "Run the backup job by hand, and read its error. On Vault, check that it connects to the active server."
+      description: "Read the error of the backup job: journalctl --unit 'raft-backup@*'. Check that its timer runs, and that its token is valid."

@@ -1,6 +1,7 @@
 """deploy/backup beside each real system."""
 
 import subprocess
+import textwrap
 import time
 from pathlib import Path
 
@@ -9,11 +10,68 @@ import yaml
 
 from lab.machines import booted
 from lab.programs import find
+from lab.waiting import require
 from lab.walkthrough import clusters_on
+from tests.systems.manual import ROOT, blocks
 from tests.systems.setup_hosts import with_command
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "backup"
 METRIC = 'backup_last_success_timestamp_seconds{backup_of="prod"}'
+MANUAL = (
+    (ROOT / "docs/operations.md").read_text().partition("\n## Back up the cluster")[2].partition("\n## ")[0]
+)
+SERVICE = "raft-backup@prod.service"
+
+
+def commands(words):
+    """Return the manual's only block of commands with these words."""
+    (found,) = (each for each in blocks("sh", MANUAL) if words in each)
+    return textwrap.dedent(found)
+
+
+def follow_the_manual(host, cluster, system):
+    """Install the timer, and make the first backup."""
+    server = cluster.servers[0]
+    with_command(host, server)
+    token = commands(f"policy-{system.replace('openbao', 'vault')}.hcl").replace(
+        "vault ", f"{server.program} "
+    )
+    prefix = server.program.upper()
+    settings = (
+        commands("prod.env").replace("SYSTEM=vault", f"SYSTEM={system}").replace("VAULT_", f"{prefix}_")
+    )
+    for each in ("ADDR", "TOKEN"):
+        settings = settings.replace(f"CONSUL_{each}", f"CONSUL_HTTP_{each}")
+    for number, each in enumerate(cluster.servers, 1):
+        settings = settings.replace(f"https://10.0.0.{number}:8200", each.url)
+    if server.requires_client_certificate:
+        names = (f"{prefix}_CLIENT_CERT", f"{prefix}_CLIENT_KEY")
+        settings = settings.replace("\nEOF", "".join(f"\n{name}=${name}" for name in names) + "\nEOF")
+    host.run("mkdir -p /var/lib/prometheus/node-exporter")
+    result = host.sh(commands("install -D") + token + settings)
+    assert result.returncode == 0, result.stderr + host.run(f"journalctl --unit {SERVICE}")
+
+
+@pytest.mark.part("other")
+@pytest.mark.parametrize("system", ["vault", "openbao", "consul", "nomad"])
+def test_the_service_of_the_manual_makes_backups_after_the_leader_has_failed(system, namespaces, tmp_path):
+    with booted(3, tmp_path, system) as hosts, clusters_on(hosts, tmp_path, system) as (cluster,):
+        host, leader = hosts[0], cluster.leader()
+        follow_the_manual(host, cluster, system)
+        assert SERVICE in host.run("systemctl list-timers")
+        first = host.run("ls /var/backups/raft")
+
+        others = [each for each in cluster.servers if each is not leader]
+        hosts[leader.number - 1].run(f"systemctl stop {system}")
+        require("a new leader", lambda: any(each.leads() for each in others))
+        require("both know it", lambda: {each.leader() for each in others} <= {each.host for each in others})
+        (follower,) = (each for each in others if not each.leads())
+        variable = next(name for name in host.variables if name.endswith("_ADDR"))
+        added = f"{variable}={leader.url} {follower.url}\nOPTIONS=--keep 1"
+        host.run(f"echo '{added}' >> /etc/raft-backup/prod.env")
+        assert host.sh(f"systemctl start {SERVICE}").returncode == 0, host.run(f"journalctl --unit {SERVICE}")
+        (kept,) = host.run("ls -A /var/backups/raft").split()
+        assert kept > first
 
 
 @pytest.mark.part("other")
