@@ -17,7 +17,7 @@ VAULT = r"""#!/bin/sh
 case $1 in
 status) printf '{\n  "is_self": %s,\n  "leader_address": "%s"\n}\n' "$IS_SELF" "$LEADER" ;;
 token) echo "renew $VAULT_ADDR" >> calls; exit 2 ;;
-operator) echo "save $VAULT_ADDR" >> calls; [ "$VAULT_ADDR" = "$WORKS" ] && cp archive "$5" ;;
+operator) echo "save $VAULT_ADDR" >> calls; [ "$VAULT_ADDR" = "$WORKS" ] && install -m 666 archive "$5" ;;
 esac
 """
 A, B, C = (f"https://{name}.invalid" for name in "abc")
@@ -152,3 +152,7 @@ def test_bad_input_gives_one_line_and_changes_nothing(host, options, arguments, 
     result = host.back_up(*options, **arguments)
     (line,) = result.stderr.splitlines()
     assert (result.returncode, words in line, host.snapshots()) == (2, True, set(OLD))
+
+
+def test_only_the_owner_can_read_a_snapshot(host):
+    assert (host.path / "backups" / saved(host.back_up())).stat().st_mode & 0o777 == 0o600
