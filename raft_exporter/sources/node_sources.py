@@ -362,10 +362,11 @@ class NodeSources:
     def _is_observed(self, config: Config) -> bool:
         """Return whether the search for the node's API can stop, because another source monitors the node.
 
-        That is so once a source, such as the observer, has reported the node's id. But if the configuration
-        names a system, the search goes on until it finds that system's API.
+        That is so once a source, such as the observer, has reported the node's id. A configured id is no such
+        report. If the configuration names a system, the search goes on until it finds that system's API.
         """
-        return self._state.node.introduced and config.node.api.kind is None
+        is_reported = self._state.node.introduced and (config.node.id is None or self._up(OBSERVER))
+        return is_reported and config.node.api.kind is None
 
     def _start_clients(self, config: Config) -> None:
         node = self._found or config.node

@@ -336,12 +336,15 @@ async def test_the_telemetry_of_a_server_without_a_leader_may_pause_until_its_ne
 
 async def test_a_sidecar_with_telemetry_and_an_id_finds_its_server(tmp_path, monkeypatch):
     async with served(Node({"/status": returns(rqlite_status())})) as url:
+        started = asyncio.Event()
 
         async def find(_, node, *known):
+            await started.wait()  # a real search ends after the sidecar has taken the configured id
             return replace(node, api=ApiConfig(url=url, kind="rqlite"))
 
         monkeypatch.setattr(Finder, "find", find)
         async with running(listening(tmp_path / "statsd.sock")) as sidecar:
+            started.set()
             await until(lambda: checks(sidecar)["API"])
 
 
