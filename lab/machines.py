@@ -325,7 +325,11 @@ def _package(source, home, path_on_machine):
     """Build a .deb from the file list and the scripts in deploy/packages."""
     settings, tree = yaml.safe_load((source / "deploy/packages/nfpm.yaml").read_text()), home / "package"
     (version,) = re.findall(r'__version__ = "(.+)"', (source / "raft_exporter/__init__.py").read_text())
-    program = f'#!/bin/sh\nexec {PYTHON.replace("/srv/checkout", path_on_machine)} -m raft_exporter "$@"\n'
+    # Like the real package, use the CAs of the host, wherever this Python's OpenSSL would look for them.
+    cas = 'export SSL_CERT_FILE="${SSL_CERT_FILE:-/etc/ssl/certs/ca-certificates.crt}"'
+    program = (
+        f'#!/bin/sh\n{cas}\nexec {PYTHON.replace("/srv/checkout", path_on_machine)} -m raft_exporter "$@"\n'
+    )
     content = home / settings["contents"][0]["src"]
     (content / "bin").mkdir(parents=True)
     (content / "bin/raft-exporter").write_text(program)
