@@ -1,9 +1,8 @@
-"""Copies the licence of each package that PyInstaller has bundled. It fails for a file of unknown origin.
+"""Copies the licence of each package that has a file in the bundle. It fails for a file of unknown origin.
 
-Run it with the Python of the conda environment: licenses.py PYINSTALLER_WORK_DIRECTORY BUNDLE TARGET
+Run it with the Python of the conda environment: licenses.py BUNDLE TARGET
 """
 
-import ast
 import json
 import re
 import shutil
@@ -52,18 +51,9 @@ def pip_packages() -> Iterator[Package]:
             yield Package(f"{each.name}-{each.version}", licence.splitlines()[0], set(paths.values()), texts)
 
 
-def bundled(work: Path, bundle: Path) -> set[Path]:
-    """Return the originals of all files in the bundle, except those that PyInstaller has generated."""
-    (files,) = ast.literal_eval((work / "COLLECT-00.toc").read_text())
-    _, modules = ast.literal_eval((work / "PYZ-00.toc").read_text())
-    scripts = ast.literal_eval((work / "PKG-00.toc").read_text())[2]
-    kept = [entry for entry in files if (bundle / "_internal" / entry[0]).exists()]
-    sources = (Path(source) for _, source, _ in (*kept, *modules, *scripts) if source)
-    return {
-        path.resolve()
-        for path in sources
-        if path.is_absolute() and path.parent != work.parent.parent and work not in path.parents
-    }
+def originals(bundle: Path, prefix: Path) -> set[Path]:
+    """Return the originals of all files in the bundle. Each has the same relative path in the environment."""
+    return {(prefix / path.relative_to(bundle)).resolve() for path in bundle.rglob("*") if path.is_file()}
 
 
 def write(sources: set[Path], packages: list[Package], target: Path) -> None:
@@ -85,5 +75,6 @@ def write(sources: set[Path], packages: list[Package], target: Path) -> None:
 
 
 if __name__ == "__main__":
-    work, bundle, target = map(Path, sys.argv[1:])
-    write(bundled(work, bundle), [*conda_packages(Path(sys.prefix)), *pip_packages()], target)
+    bundle, target = map(Path, sys.argv[1:])
+    prefix = Path(sys.prefix)
+    write(originals(bundle, prefix), [*conda_packages(prefix), *pip_packages()], target)

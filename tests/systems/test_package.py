@@ -23,7 +23,8 @@ def test_the_package_pages_when_a_secured_vault_loses_its_quorum(namespaces, tmp
     with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
         first, *others = machines
         job = scrape_job(set_up(*machines))
-        assert "ELF" in first.run('head -c 4 "$(command -v raft-exporter)"'), "expected the real package"
+        program = first.run("readlink /proc/$(systemctl show --value --property MainPID raft-exporter)/exe")
+        assert program.strip() == "/opt/raft-exporter/python/bin/raft-exporter", "expected the real package"
         assert first.run("raft-exporter --version").split()[-1] == __version__
         for page in ("", "page/runbook.html"):
             assert "<html" in first.run(f"curl --fail --silent http://127.0.0.1:19641/{page}")
