@@ -1,13 +1,14 @@
 """Build and run the image with podman, without an image registry.
 
-The Dockerfile names a python image as its base. The tests use that version of Debian with python3 instead,
-because they can create it locally. apt and pip of this machine download the packages.
+The Dockerfile names a python image as its base. The tests create a base locally instead: the same version of
+Debian, with the same version of Python from conda-forge. apt, micromamba and pip download the packages.
 """
 
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
@@ -91,14 +92,22 @@ def _run(command: Sequence[str], *, check: bool) -> subprocess.CompletedProcess[
     return result
 
 
-def create_base(mmdebstrap: str) -> Path:
+def create_base(mmdebstrap: str, micromamba: str) -> Path:
     """Return an archive of a minimal Debian system with apt and python3. The archive is cached in build/."""
-    (codename,) = re.findall(r"ARG BASE=.*-(\w+)", (ROOT / "Dockerfile").read_text())
-    base = ROOT / "build" / f"base-{codename}-apt.tar"
+    ((python, codename),) = re.findall(r"ARG BASE=python:(.+)-slim-(\w+)", (ROOT / "Dockerfile").read_text())
+    base = ROOT / "build" / f"base-{python}-{codename}.tar"
     if not base.exists():
         base.parent.mkdir(exist_ok=True)
         partial = base.with_suffix(".partial.tar")
-        packages = ("--variant=apt", "--include=python3,python3-venv")
-        subprocess.run([mmdebstrap, "--quiet", *packages, codename, str(partial)], check=True, timeout=500)
+        with tempfile.TemporaryDirectory() as folder:
+            # In /usr/local, the libraries of conda-forge would hide those of Debian.
+            place = (f"--prefix={folder}/python", "--relocate-prefix=/opt/python", "--always-copy")
+            packages = ("--channel=conda-forge", f"python={python}")
+            _run([micromamba, "create", "--yes", *place, *packages], check=True)
+            hooks = (
+                f"--customize-hook=copy-in {folder}/python /opt",
+                '--customize-hook=ln -s /opt/python/bin/python3 "$1/usr/local/bin"',
+            )
+            _run([mmdebstrap, "--variant=apt", *hooks, codename, str(partial)], check=True)
         partial.rename(base)
     return base

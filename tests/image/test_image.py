@@ -35,7 +35,7 @@ def engine(tmp_path_factory):
         if archive := os.environ.get("IMAGE_ARCHIVE"):
             engine.load(archive)
         else:
-            engine.build(create_base(find("mmdebstrap")))
+            engine.build(create_base(find("mmdebstrap"), find("micromamba")))
         yield engine
     finally:
         engine.close()
