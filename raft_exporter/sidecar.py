@@ -35,6 +35,7 @@ from raft_exporter.health.checks.node import is_emptied
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.earlier_starts import EarlierStarts
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
@@ -56,7 +57,7 @@ from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WIT
 from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
-from raft_exporter.storage.events import EntryKind, EventLog
+from raft_exporter.storage.events import EntryKind, EventLog, LastRun
 from raft_exporter.storage.evidence_log import EvidenceLog
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.storage.store import MAX_EVENTS, Store
@@ -127,6 +128,7 @@ class Sidecar:
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
         self._stored_node: str | None = None
         """The id of the node whose state was in the database. None once this node has reported its own id."""
+        self._last_run: LastRun | None = None
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
         self.overrides = OverrideService(self.state, self._events, self._wall)
         self._acceptances = AcceptanceService(self.state, self._events, self._wall, self._now)
@@ -180,7 +182,7 @@ class Sidecar:
         self._tasks.start("certificates", self._certificates.run)
         self._tasks.start("files", partial(self._reloader.watch, self._access.files_changed, self._apply_web))
         event(_log, logging.INFO, "serving", urls=" ".join(self._server.urls))
-        self._events.record(EntryKind.STARTED)
+        self._events.record_start(self._last_run)
         return self._server.urls
 
     async def reload(self) -> Sequence[str]:
@@ -473,6 +475,9 @@ class Sidecar:
         self.overrides.restore(stored.overrides)
         if stored.roster is not None:
             self.state.roster.restore(stored.roster, self._now())
+        if stored.problems is not None:
+            self.health.earlier_starts.restore(stored.problems, self._wall(), self._now())
+        self._last_run = stored.last_run
         if stored.memory is None:
             return
         self._stored_node = stored_node
@@ -497,10 +502,11 @@ class Sidecar:
             measured_writes=tuple(self.health.writes.measured),
             roster=self.state.roster.remember() if is_trusted else None,
             history=self.state.history.remember(self._wall(), self._now()),
+            problems=self.health.remember_problems(self._wall(), self._now()),
         )
 
     def _check_stored_node(self, node: str) -> None:
-        """Forget the restored overrides and expected voters if they were not stored for ``node``.
+        """Forget the restored overrides, expected voters and problems if they were not stored for ``node``.
 
         The cluster state drops the restored members by itself.
         """
@@ -508,6 +514,7 @@ class Sidecar:
         if stored is not None and stored != node:
             event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
             self.overrides.forget()
+            self.health.earlier_starts = EarlierStarts()
             self.state.roster = Roster(self.state.roster.configured)
 
     def _make_server(self) -> WebServer:

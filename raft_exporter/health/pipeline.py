@@ -50,6 +50,7 @@ from raft_exporter.health.history.write_periods import SAMPLE_INTERVAL
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.maintenance import Maintenance, muted_members, own_overrides
+from raft_exporter.health.problems.earlier_starts import EarlierStarts, StoredProblems
 from raft_exporter.health.problems.findings import Findings
 from raft_exporter.health.problems.problem import Phase, Problem, WhyCantTell
 from raft_exporter.health.verdict.ledger import Ledger
@@ -87,6 +88,7 @@ class HealthChecks:
     def __init__(self) -> None:
         self.findings = Findings()
         self.ledger = Ledger()
+        self.earlier_starts = EarlierStarts()
         self.exported = OpenAlerts()
         self.repairs = Repairs()
         self.maintenance = Maintenance()
@@ -184,12 +186,17 @@ class HealthChecks:
             inference, stuck_since = self.writes.latest.inference, self._trends.state_machine.stuck_since
             for period in self._meter.update(state, now, inference=inference, stuck_since=stuck_since):
                 self.writes.observe(period, self._unix_offset)
-            return self._enter_verdict(inputs)
+            began, ended = self._enter_verdict(inputs)
+            ended = [
+                replace(each, since=self.earlier_starts.start_of(each.key, each.since)) for each in ended
+            ]
+            self.earlier_starts.keep_only({*self.ledger.current, *self.findings.true_conditions}, now)
         # A bug must not end the process. All sidecars see the same cluster, so they would all hit the bug,
         # and exit together.
         except Exception as error:
             self.fail(error)
             return [], []
+        return began, ended
 
     def fail(self, error: Exception) -> None:
         """Record that the whole evaluation has failed. Until the next update, no check can tell."""
@@ -276,12 +283,24 @@ class HealthChecks:
         ]
 
     def start_of(self, problem: Problem) -> float:
-        """Return when a problem began. For a problem that blocks writes, that is the start of the outage."""
+        """Return when a problem began, even if that was before a restart of this sidecar.
+
+        For a problem that blocks writes, that is the start of the outage.
+        """
+        return self.earlier_starts.start_of(problem.key, self.observed_start_of(problem))
+
+    def observed_start_of(self, problem: Problem) -> float:
+        """Return when a problem, or its outage, began according to the evidence since this sidecar's start."""
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
         outages = (
             self.writes.outages.since(problem.since) if is_outage and problem.cause is not RECURRING else []
         )
         return outages[-1].start if outages else problem.since
+
+    def remember_problems(self, wall: float, now: float) -> StoredProblems:
+        """Return the starts of the problems, for the next start of the sidecar."""
+        starts = {key: self.start_of(problem) for key, problem in self.ledger.current.items()}
+        return self.earlier_starts.remember(starts, wall, now)
 
     def unmuted(self, state: ClusterState) -> list[Problem]:
         """Return the ``active`` problems that no override of this sidecar mutes."""

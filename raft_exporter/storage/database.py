@@ -23,8 +23,9 @@ from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
+from raft_exporter.health.problems.earlier_starts import StoredProblems
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError, system_reason
-from raft_exporter.storage.events import Entry
+from raft_exporter.storage.events import Entry, LastRun, LastState
 
 APPLICATION_ID: Final = 0x72616674
 """``PRAGMA application_id`` of the database: "raft" in ASCII."""
@@ -49,7 +50,7 @@ COMMIT;
 """
 
 _VALUES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
-"""The statement that creates the tables of the write periods, the expected voters (roster) and the history.
+"""The statement that creates the tables of write periods, expected voters (roster), history and problems.
 
 A stored database of schema version 2 can lack these tables.
 """
@@ -80,6 +81,7 @@ _ENTRY: Final = Decoder(Entry)
 _PERIOD: Final = Decoder(WritePeriod)
 _SEATS: Final = Decoder(StoredRoster)
 _HISTORY: Final = Decoder(StoredHistory)
+_PROBLEMS: Final = Decoder(StoredProblems)
 
 
 class Stored(Struct, frozen=True):
@@ -96,6 +98,23 @@ class Stored(Struct, frozen=True):
     measured_writes: tuple[WritePeriod, ...] = ()
     roster: StoredRoster | None = None
     history: StoredHistory | None = None
+    problems: StoredProblems | None = None
+
+    @property
+    def last_run(self) -> LastRun | None:
+        """How the run of the sidecar that wrote this ended. None if no member is stored.
+
+        A sidecar that is killed can't store its state. But it has stored each change of a member at once,
+        and the end of the current write period every few seconds. So the stored states held until then.
+        """
+        if self.memory is None:
+            return None
+        until = max([self.memory_at, *(period.end for period in self.writes[-1:])])
+        later = until - self.memory_at
+        members = self.memory.members
+        return LastRun(
+            until, tuple(LastState(each.server.id, each.state, each.state_for + later) for each in members)
+        )
 
 
 def load(path: Path, events: int) -> tuple[Stored, int]:
@@ -135,6 +154,7 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     )
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
     histories, bad_histories = _values(connection, _HISTORY, "history") if "history" in tables else ([], 0)
+    problems, bad_problems = _values(connection, _PROBLEMS, "problems") if "problems" in tables else ([], 0)
     valid = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
         memory=Memory(node, tuple(members)) if members else None,
@@ -145,9 +165,10 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         measured_writes=tuple(measured),
         roster=next((each for each in rosters if _is_current(each, members)), None),
         history=next(iter(histories), None),
+        problems=next(iter(problems), None),
     )
     bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters + bad_histories
-    return stored, bad + len(overrides) - len(valid)
+    return stored, bad + bad_problems + len(overrides) - len(valid)
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
@@ -205,6 +226,8 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
         _replace(connection, "roster", [stored.roster] if stored.roster else [])
         if stored.history is not None:
             _replace(connection, "history", [stored.history])
+        if stored.problems is not None:
+            _replace(connection, "problems", [stored.problems])
         if not stored.events:
             return 0
         connection.executemany(

@@ -12,7 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.runtime.logs import event
-from raft_exporter.storage.events import Entry, EntryKind, EventLog, evidence_ages
+from raft_exporter.storage.events import Entry, EntryKind, EventLog, LastRun, evidence_ages
 
 _log = logging.getLogger(__name__)
 
@@ -48,8 +48,12 @@ class EventRecorder:
         self._addresses: dict[str, str] = {}
 
     def record(self, kind: EntryKind) -> None:
-        """Record an event of this node: it started, is isolated, or is no longer isolated."""
+        """Record an event of this node: it is isolated, or is no longer isolated."""
         self._record([self._entry(kind)])
+
+    def record_start(self, last_run: LastRun | None) -> None:
+        """Record the start of the sidecar, with the end of its previous run. A stop has no event."""
+        self._record([self._entry(EntryKind.STARTED, last_run=last_run)])
 
     def record_states(self, transitions: Sequence[Transition], now: float) -> None:
         """Record state changes of members at the time ``now``."""

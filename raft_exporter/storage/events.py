@@ -40,6 +40,21 @@ class EntryKind(StrEnum):
     OVERRIDE_EXPIRED = "override_expired"
 
 
+class LastState(Struct, frozen=True):
+    """The detected state of a member when the sidecar stopped, and for how many ``seconds`` it had lasted."""
+
+    peer: str
+    state: State
+    seconds: float
+
+
+class LastRun(Struct, frozen=True):
+    """The end of the sidecar's previous run: the last Unix time of which it has a record, and the members."""
+
+    until: float
+    members: tuple[LastState, ...]
+
+
 class Entry(Struct, frozen=True, omit_defaults=True):
     """One entry of the sidecar's event log, at the Unix time ``at``.
 
@@ -83,6 +98,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """For a member whose Raft address has changed: the new address. The event has the ``kind`` ``state``."""
     alerts: tuple[OpenedAlert, ...] = ()
     """For a problem that has ended: each alert that it got, oldest first."""
+    last_run: LastRun | None = None
+    """For the start of the sidecar: how its previous run ended, if the database has that."""
 
 
 class EventLog:

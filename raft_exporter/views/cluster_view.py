@@ -484,6 +484,7 @@ def _health_view(
         check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
         recorded = fired.get(problem.key, problem)
         alerted = recorded.alerted_for(now)
+        observed_for = max(now - health.observed_start_of(problem), 0.0)
         return CheckView(
             check=check.name,
             severity=check.severity,
@@ -493,7 +494,7 @@ def _health_view(
             since_seconds=since,
             muted=problem.muted,
             runbook_url=f"{runbook}#{check.alert.lower()}",
-            active_in_seconds=max(problem.raise_after - since, 0.0),
+            active_in_seconds=max(problem.raise_after - observed_for, 0.0),
             effect=problem.effect,
             part_of=whole[0] if whole else "",
             incident=" ".join(incidents.get(problem.key, ())).strip(),

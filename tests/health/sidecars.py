@@ -108,6 +108,8 @@ class Sidecars:
         if store:
             new.table.restore(old.table.remember(old.now), self.now - old.now, self.now)
             new.table.overrides = old.table.overrides
+            problems = old.health.remember_problems(old.now, old.now)
+            new.health.earlier_starts.restore(problems, self.now, self.now)
             new.table.history.restore(old.table.history.remember(old.now, old.now), self.now, self.now)
         self.stories[node] = new
         self.stopped.discard(node)

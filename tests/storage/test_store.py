@@ -21,6 +21,7 @@ from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
+from raft_exporter.health.problems.earlier_starts import ProblemAge, StoredProblems
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
@@ -592,3 +593,17 @@ async def test_the_end_of_the_writes_is_stored_without_an_event(path, monkeypatc
     await until(lambda: [*stored_in(path).writes] == periods)
     await store.close()
     assert store.errors == 0
+
+
+def test_the_starts_of_the_problems_are_stored(tmp_path):
+    problems = StoredProblems(WALL, (ProblemAge("peer_offline", "n2", 92.0),))
+    database.write(tmp_path / "state.db", Stored(problems=problems), StoreConfig())
+    assert stored_in(tmp_path / "state.db").problems == problems
+
+
+@pytest.mark.parametrize(("writes_until", "later"), [(-60, 0), (200, 200)])
+def test_the_last_run_of_a_killed_sidecar_ends_with_its_last_record_of_writes(writes_until, later):
+    writes = (WritePeriod(WALL - 600, WALL + writes_until, work=True),)
+    run = Stored(memory("n2"), WALL, writes=writes).last_run
+    assert run.until == WALL + later
+    assert [(each.peer, each.state, each.seconds) for each in run.members] == [("n2", "online", 4.5 + later)]

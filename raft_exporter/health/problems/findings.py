@@ -5,7 +5,7 @@ pending at first, and fires after its ``raise_after``. It ends when its conditio
 HeartbeatTimeout. The result goes into the sidecar's report, and from there into the vote.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Final
 
 from raft_exporter.cluster.links import recent_links
@@ -79,6 +79,11 @@ class Findings:
         """The problems that have fired at this sidecar, until there is evidence that they have ended."""
         self._debounce = CauseDebounce()
         self._lost_packets: LostPackets | None = None
+
+    @property
+    def true_conditions(self) -> Set[Key]:
+        """The conditions that are true, even if they have not lasted long enough to be shown."""
+        return self._true.keys()
 
     def update(self, inputs: CheckInput, open_problems: Mapping[Key, Problem]) -> None:
         """Run all checks, and update ``firing``, ``pending`` and ``cant_tell``.

@@ -56,10 +56,14 @@ class Ledger:
         return not (self.open or self.pending_or_suspected or self.resolved)
 
     @property
+    def current(self) -> dict[Key, Problem]:
+        """The problems that have not ended: the open, the pending and the suspected ones."""
+        return self.pending_or_suspected | self.open
+
+    @property
     def fired(self) -> dict[Key, Problem]:
         """The problems that have fired: the agreed ones, and those that this sidecar only suspects."""
-        recorded = self.pending_or_suspected | self.open
-        return {key: problem for key, problem in recorded.items() if problem.phase is not Phase.PENDING}
+        return {key: problem for key, problem in self.current.items() if problem.phase is not Phase.PENDING}
 
     def last_fired(self, matches: Callable[[Problem], bool], now: float) -> float:
         """Return when a problem that ``matches`` last fired. ``NEVER`` if no such problem is recorded."""

@@ -14,9 +14,7 @@ const MIN_GAP = 2;
  */
 export function historyOf(view, events) {
   const end = view.at;
-  const isChange = ({ before, leads, sealed, address }) => before && !leads && !sealed && !address;
-  const changes = Map.groupBy(events.filter(isChange), ({ peer }) => peer);
-  const all = view.members.map((member) => [member.id, spansOf(member, changes.get(member.id) ?? [], view)]);
+  const all = view.members.map((member) => [member.id, spansOf(member, changesOf(member, events), view)]);
   const first = Math.min(end - 1, events[0]?.at ?? end, view.recent_writes[0]?.start ?? end,
     ...all.map(([, spans]) => spans[0]?.start ?? end));
   const start = end - Math.min(Math.ceil((end - first) / MINUTE) * MINUTE, HOUR);
@@ -27,14 +25,27 @@ export function historyOf(view, events) {
 }
 
 /**
+ * Return the events that end a state of a member. A stop of the sidecar is one: the event of the next start has the last
+ * states, and no state begins before that start (`restartedAt`).
+ */
+function changesOf({ id }, events) {
+  return events.flatMap((event) => {
+    const { kind, peer, before, leads, sealed, address, last_run: run } = event;
+    if (kind !== "started") return peer === id && before && !leads && !sealed && !address ? [event] : [];
+    const last = run?.members.find((member) => member.peer === id);
+    return last ? [{ at: run.until, before: last.state, before_for: last.seconds, restartedAt: event.at }] : [];
+  });
+}
+
+/**
  * Each state change says for how long the sidecar saw the state before it. That excludes the time in which the sidecar
- * was stopped or paused. The log has no event for a stop, so the last state before one has no span.
+ * was paused.
  */
 function spansOf(member, changes, { at: now, resumed_at: resumed }) {
   const ends = [...changes, { at: now, before: member.judged_state, before_for: member.since_seconds }];
   return ends.flatMap(({ at: end, before: state, before_for: seen = 0 }, index) => {
     const previous = changes[index - 1];
-    const start = Math.max(end - seen, previous?.at ?? -Infinity);
+    const start = Math.max(end - seen, previous?.restartedAt ?? previous?.at ?? -Infinity);
     const missed = previous?.after === state ? start - previous.at : 0;
     if (missed < MIN_GAP) return [{ state, start: start - missed, end }];
     if (resumed === null || resumed < start || resumed > end) return [{ state, start, end }];
@@ -69,7 +80,8 @@ export function drawStrip(strip, spans, history) {
     setAttribute(bar, "data-state", span.state);
     setAttribute(bar, "title", `${span.state} from ${time(span.start)} to ${span.end === end ? "now" : time(span.end)}`);
   });
-  const totals = Array.from(Map.groupBy(spans, ({ state }) => state), ([state, same]) => [state, length(same)]);
+  const states = new Set(spans.map(({ state }) => state));
+  const totals = Array.from(states, (state) => [state, length(spans.filter((span) => span.state === state))]);
   const texts = [...totals, ["no data", end - start - length(spans)]].filter(([, seconds]) => seconds >= 1)
     .map(([state, seconds]) => `${state} for ${wholeDuration(seconds)}`);
   setAttribute(strip, "aria-label", `${period(history)}: ${texts.join(", ")}`);

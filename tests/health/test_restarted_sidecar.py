@@ -1,0 +1,67 @@
+"""The start of a problem, after a restart of the sidecar."""
+
+import pytest
+
+from raft_exporter.cluster.saved_state import MAX_AGE
+from raft_exporter.health.problems.earlier_starts import EarlierStarts, ProblemAge, StoredProblems
+from tests.health.sidecars import Sidecars
+
+
+def ages(cluster):
+    health = cluster.view("n1").health
+    return {each.check: each.since_seconds for each in (*health.checks, *health.confirming)}
+
+
+def with_dead_n2(seconds=90):
+    cluster = Sidecars()
+    cluster.dead.add("n2")
+    return cluster.run(seconds)
+
+
+def restart(cluster, down_for=10):
+    cluster.stopped.add("n1")
+    return cluster.run(down_for).restart("n1", store=True)
+
+
+@pytest.mark.parametrize("restarts", [1, 2])
+def test_a_problem_keeps_its_start(restarts):
+    cluster = with_dead_n2()
+    before, at = ages(cluster), cluster.now
+    assert before.keys() == {"peer_offline", "quorum_at_risk"}
+    for _ in range(restarts):
+        restart(cluster)
+    for seconds in (5, 40):
+        cluster.run(seconds)
+        assert ages(cluster) == {check: age + cluster.now - at for check, age in before.items()}
+
+
+@pytest.mark.slow
+def test_the_duration_of_a_solved_problem_includes_the_time_before_the_restart():
+    cluster = restart(with_dead_n2()).run(40)
+    cluster.dead.clear()
+    cluster.run(20)
+    (ended,) = (each for _, found in cluster.events["n1"] for each in found if each.peer == "n2")
+    assert ended.resolved_at - ended.since > 130
+
+
+def test_a_problem_that_returns_later_has_a_new_start():
+    cluster = restart(with_dead_n2())
+    cluster.dead.clear()
+    cluster.run(40).dead.add("n2")
+    assert max(ages(cluster.run(30)).values()) <= 30
+
+
+def test_a_stored_start_does_not_shorten_the_wait_for_a_confirmation():
+    cluster = with_dead_n2(6)
+    cluster.stopped |= {"n2", "n3"}
+    restart(cluster, 60).run(6)
+    confirming = {each.check: each for each in cluster.view("n1").health.confirming}
+    assert confirming["quorum_at_risk"].since_seconds > 60
+    assert confirming["quorum_at_risk"].active_in_seconds > 0
+
+
+@pytest.mark.parametrize(("age", "start"), [(10, -70), (MAX_AGE + 1, 5), (-1, 5)])
+def test_a_start_is_restored_unless_its_record_is_too_old_or_from_the_future(age, start):
+    starts = EarlierStarts()
+    starts.restore(StoredProblems(9000.0, (ProblemAge("disk_full", "n1", 60.0),)), 9000.0 + age, 0.0)
+    assert starts.start_of(("disk_full", "n1"), 5.0) == start
