@@ -290,7 +290,7 @@ class HealthChecks:
         return self.earlier_starts.start_of(problem.key, self.observed_start_of(problem))
 
     def observed_start_of(self, problem: Problem) -> float:
-        """Return when a problem, or its outage, began according to the evidence since this sidecar's start."""
+        """Return when a problem, or its outage, began according to the evidence of this process."""
         is_outage = problem.check.affects_writes and problem.phase in {Phase.FIRING, Phase.UNVERIFIED}
         outages = (
             self.writes.outages.since(problem.since) if is_outage and problem.cause is not RECURRING else []
@@ -407,7 +407,10 @@ class HealthChecks:
         agreed = {problem.key: replace(problem, muted=True) for problem in verdict.problems}
         agreed |= {problem.key: self._with_alert(problem) for problem in notices.problems}
         pending = (*notices.pending, *notices.suspected)
-        began, ended = self.ledger.enter([*agreed.values()], pending, _cut_off_by(state, verdict), now)
+        excused = state.muted(now) & {*inputs.absent, *state.roster.vacancies}
+        began, ended = self.ledger.enter(
+            [*agreed.values()], pending, _cut_off_by(state, verdict), now, excused=excused
+        )
         return _with_texts(began), _with_texts(ended)
 
     def _with_alert(self, problem: Problem) -> Problem:

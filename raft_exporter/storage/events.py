@@ -84,7 +84,10 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     leaderless_for: float | None = None
     """For a new leader: the seconds for which this node had no working leader before it."""
     replaced_by: str | None = None
-    """For a problem that has turned into another problem instead of being solved: the new health check."""
+    """For a problem that has turned into another problem instead of being solved: the new health check.
+
+    The value is ``override`` if an override has muted the problem, and its members still fail.
+    """
     blocks_writes: bool | None = None
     """For a problem that has begun: whether the sidecars agree that it blocks writes.
 

@@ -5,6 +5,7 @@ from typing import Final
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.health.checks import ending_word, past_summary
+from raft_exporter.health.problems.problem import OVERRIDE
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
 from raft_exporter.views.times import UNKNOWN, duration
@@ -55,6 +56,8 @@ def sentence(entry: Entry) -> str:
     if entry.kind is EntryKind.CHECK_CLEARED:
         lasted = "" if entry.before_for is None else f" after {duration(entry.before_for)}"
         summary = past_summary(entry.check or "", name or "") or entry.summary
+        if entry.replaced_by == OVERRIDE:
+            return f"muted by an override{lasted}: {entry.summary}"
         outcome = f"replaced by {entry.replaced_by}" if entry.replaced_by else ending_word(entry.check or "")
         return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:

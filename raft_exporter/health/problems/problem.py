@@ -2,11 +2,15 @@
 
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
+from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.health.checks.check import Cause, HealthCheck, Key, Restart, Severity
+
+OVERRIDE: Final = "override"
+"""The value of ``replaced_by`` for a problem that an override has ended, although its members still fail."""
 
 
 class Phase(Enum):
@@ -126,7 +130,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     """The problem's own alerts, by the time at which each began. Empty if another alert covers it."""
     resolved_at: float = 0.0
     replaced_by: str = ""
-    """For a problem that has ended without a repair: the name of the check that has taken its place."""
+    """For a problem that has ended without a repair: the check that has taken its place, or ``OVERRIDE``."""
 
     @property
     def key(self) -> Key:

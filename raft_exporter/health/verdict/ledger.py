@@ -19,7 +19,7 @@ from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Key, Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.consequences import is_form
-from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.problems.problem import OVERRIDE, Phase, Problem
 from raft_exporter.health.verdict.ballot import lacks_node_source
 from raft_exporter.health.verdict.vote import Vote
 from raft_exporter.health.voters.standing import Standing, Voter
@@ -114,14 +114,20 @@ class Ledger:
         return {problem.key: _as_unverified(problem) for problem in kept}
 
     def enter(
-        self, agreed: Sequence[Problem], pending_or_suspected: Sequence[Problem], cut_off_by: str, now: float
+        self,
+        agreed: Sequence[Problem],
+        pending_or_suspected: Sequence[Problem],
+        cut_off_by: str,
+        now: float,
+        *,
+        excused: Set[str] = frozenset(),
     ) -> tuple[list[Problem], list[Problem]]:
         """Record the problems of the sidecars' verdict.
 
         Return those that began to fire, and those that ended.
 
         ``cut_off_by`` names the check that explains why this sidecar can't judge the cluster. The name is
-        empty if the sidecar can judge.
+        empty if the sidecar can judge. ``excused`` are the voters that are missing, but have an override.
         """
         before = self.fired
         earlier = {key: problem.alerts for key, problem in before.items()}
@@ -137,7 +143,7 @@ class Ledger:
         ended = [key for key in before if key not in fired]
         self.resolved |= {key: replace(before[key], phase=Phase.RESOLVED, resolved_at=now) for key in ended}
         self.resolved = {
-            key: replace(problem, replaced_by=self._replacement(problem, cut_off_by))
+            key: replace(problem, replaced_by=self._replacement(problem, cut_off_by, excused))
             for key, problem in self.resolved.items()
             if key not in fired and now - problem.resolved_at < _KEPT
         }
@@ -196,15 +202,19 @@ class Ledger:
     def _is_solved(self, key: Key) -> bool:
         return key in self.resolved and key not in self._handed_over
 
-    def _replacement(self, problem: Problem, cut_off_by: str) -> str:
-        """Return the name of the check that has taken a resolved problem's place. Empty after a repair."""
+    def _replacement(self, problem: Problem, cut_off_by: str, excused: Set[str]) -> str:
+        """Return the check that has replaced a resolved problem, or ``OVERRIDE``. Empty after a repair."""
         if cut_off_by and problem.check.subject is not Subject.NODE:
             return cut_off_by
         wholes = (whole for whole in (*self.open, *self.pending_or_suspected) if is_form(problem.key, whole))
         # If one outage problem ends while another one fires, writes are still blocked, so that is no repair.
         # For example, the voters return but elect no leader: ``no_leader`` then replaces ``quorum_lost``.
         outages = (key for key, other in self.fired.items() if other.check.affects_writes)
-        return next((key[0] for key in (*wholes, *(outages if problem.check.affects_writes else ()))), "")
+        if other := next(iter((*wholes, *(outages if problem.check.affects_writes else ()))), None):
+            return other[0]
+        # A missing voter with an override raises no ``quorum_at_risk``, although the risk remains.
+        missing = {*(problem.members or problem.missing_ids)} if problem.check is QUORUM_AT_RISK else set()
+        return OVERRIDE if missing and missing <= excused else ""
 
 
 def _relayed(state: ClusterState, vote: Vote) -> Iterator[Problem]:
