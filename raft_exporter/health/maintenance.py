@@ -125,6 +125,10 @@ class Maintenance:
         """Return the voters whose sidecars have reserved the next restart for a member."""
         return {voter for voter, named in self._choices(state, now).items() if named == peer}
 
+    def is_reserved_for(self, state: ClusterState, peer: str, now: float) -> bool:
+        """Return whether the sidecars of most voters have reserved the next restart for a member."""
+        return len(self.supporters(state, peer, now)) >= majority(len(state.members.voters))
+
     def _requests(self, state: ClusterState, active: Iterable[ReportedOverride]) -> list[ReportedOverride]:
         """Return the overrides whose members compete for the next restart.
 

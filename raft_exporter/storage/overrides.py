@@ -8,6 +8,8 @@ import time
 from collections.abc import Callable, Collection, Iterable
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -110,7 +112,9 @@ class OverrideService:
                 self._events.record_override(EntryKind.OVERRIDE_SET, override, name_of(override.peer))
             elif override.peer in before:
                 ended = EntryKind.OVERRIDE_CLEARED if override.cleared else EntryKind.OVERRIDE_EXPIRED
-                self._events.record_override(ended, override, name_of(override.peer))
+                # A tombstone does not say what it has cleared. The event does, for its text.
+                described = replace(override, until_online=before[override.peer].until_online)
+                self._events.record_override(ended, described, name_of(override.peer))
 
     def update(self, *, members_known: bool, finished: Collection[tuple[str, float]] = ()) -> None:
         """End the overrides that have expired, and the maintenances that are over.

@@ -136,6 +136,8 @@ class OverrideView(Struct, frozen=True):
     reason: str
     author: str
     expires_in_seconds: float
+    until_online: bool = False
+    """Whether the override is a maintenance, which ends when the member has restarted and caught up."""
 
 
 class MemberView(Struct, frozen=True):
@@ -195,6 +197,8 @@ class MemberView(Struct, frozen=True):
     """Whether the server is known not to have finished starting."""
     empty: bool = False
     """Whether the server runs without any data, and has not joined the cluster again."""
+    reserved: bool = False
+    """Whether the member has an override, and the sidecars have reserved the next restart for it."""
 
     @property
     def is_not_counted(self) -> bool:
@@ -416,13 +420,17 @@ def cluster_view(
     names, checks = dict(state.names()), health or HealthChecks()
     verdict, signs = checks.verdict(state, now), checks.signs(state, now)
     mutes = {
-        mute.override.peer: OverrideView(IGNORE, mute.override.reason, mute.author, mute.until - now)
+        mute.override.peer: OverrideView(
+            IGNORE, mute.override.reason, mute.author, mute.until - now, mute.override.until_online
+        )
         for mute in state.mutes.active(now)
     }
+    overridden = state.muted(now)
     members = (
         replace(
             _with_standing(member_view(state, peer, name, now, wall), state, verdict),
             muted_by=mutes.get(peer),
+            reserved=peer in overridden and checks.maintenance.is_reserved_for(state, peer, now),
             empty=(peer, Sign.NOT_JOINED) in signs,
         )
         for peer, name in sorted(names.items(), key=itemgetter(1))
@@ -655,6 +663,7 @@ def member_view(state: ClusterState, peer: str, name: str, now: float, wall: flo
             reason=override.reason,
             author=override.author,
             expires_in_seconds=max(override.expires_at - wall, 0.0),
+            until_online=override.until_online,
         )
         if override
         else None,

@@ -90,9 +90,14 @@ def _change(entry: Entry, name: str | None) -> str:
 def _override_event(kind: EntryKind, override: Override, peer: str) -> str:
     author, state = override.author, override.state
     reason = f": {override.reason}" if override.reason else ""
+    period = duration(override.expires_at - override.set_at)
+    if override.until_online:
+        return {
+            EntryKind.OVERRIDE_CLEARED: f"{author} ended the maintenance of {peer}{reason}",
+            EntryKind.OVERRIDE_EXPIRED: f"the maintenance of {peer} expired (started by {author})",
+        }.get(kind, f"{author} started a maintenance of {peer} (at most {period}){reason}")
     if kind is EntryKind.OVERRIDE_CLEARED:
         return f"{author} cleared the override for {peer}{reason}"
     if kind is EntryKind.OVERRIDE_EXPIRED:
         return f"override {state} for {peer} expired (set by {author})"
-    period = duration(override.expires_at - override.set_at)
     return f"{author} set override {state} for {peer} ({period}){reason}"

@@ -23,6 +23,7 @@ def change(before, after, reason, seconds):
     return event("STATE", peer="n2", before=before, after=after, reason=reason, before_for=seconds)
 
 
+MAINTENANCE = replace(OVERRIDE, state="ignore", until_online=True)
 SENTENCES = {
     "this sidecar started": event("STARTED"),
     "problem: n3 is offline.": event("CHECK_RAISED", summary="n3 is offline."),
@@ -51,6 +52,18 @@ SENTENCES = {
     "ann cleared the override for n2: done": event(
         "OVERRIDE_CLEARED", override=replace(OVERRIDE, state="", reason="done")
     ),
+    "muted by an override after 36s: n2 is down.": event(
+        "CHECK_CLEARED",
+        check="quorum_at_risk",
+        before_for=36.0,
+        summary="n2 is down.",
+        replaced_by="override",
+    ),
+    "ann started a maintenance of n2 (at most 2h00m): disk swap": event("OVERRIDE_SET", override=MAINTENANCE),
+    "ann ended the maintenance of n2: done": event(
+        "OVERRIDE_CLEARED", override=replace(MAINTENANCE, state="", reason="done")
+    ),
+    "the maintenance of n2 expired (started by ann)": event("OVERRIDE_EXPIRED", override=MAINTENANCE),
     "override offline for n2 expired (set by ann)": event("OVERRIDE_EXPIRED", override=OVERRIDE),
 }
 

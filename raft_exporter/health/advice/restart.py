@@ -138,9 +138,9 @@ class _Restart(RestartQuestion):
             return _NO_RESERVATION
         if self.peer not in maintenance.waiting(state, self.now):
             return "The restart is not reserved: the member is not in maintenance."
-        voters = {member.server.id for member in state.members.voters}
-        if len(maintenance.supporters(state, self.peer, self.now)) >= majority(len(voters)):
+        if maintenance.is_reserved_for(state, self.peer, self.now):
             return ""
+        voters = {member.server.id for member in state.members.voters}
         silent = voters - {state.node.id, *state.reports.credible(state.thresholds, self.now)}
         why = f" There is no report from the sidecar of {state.names_of(silent)}." if silent else ""
         return f"The restart is not reserved: that needs the sidecars of {majority(len(voters))} voters.{why}"

@@ -3,7 +3,7 @@
 import { unreachable } from "./connectivity.js";
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { drawProblem, newProblem, problemKey } from "./problem.js";
-import { list } from "./words.js";
+import { list, overrideOf, time, wholeDuration } from "./words.js";
 
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 const inStage = (stage, checks) => checks.map((check) => ({ ...check, stage }));
@@ -42,20 +42,46 @@ function drawVerdict(item, { health, quorum }) {
   setText(note, health.unknown || failed ? "" : spare);
 }
 
-/** Update the list of problems: one block for each incident, and one for those that are resolved. */
+function newMaintenance() {
+  const item = create("li", "maintenance");
+  item.append(create("strong"), " ", create("p", "effect"));
+  return item;
+}
+
+/** Say which member is in maintenance, and when that ends. */
+function drawMaintenance(item, member) {
+  const { name, reserved } = member;
+  const seconds = overrideOf(member).expires_in_seconds;
+  const [title, text] = item.children;
+  setText(title, `${name} is in maintenance.`);
+  setText(text, [
+    reserved ? `The next restart is reserved for ${name}. Do not restart another server.` : `The next restart is not reserved for ${name}.`,
+    `The maintenance ends when ${name} has restarted and caught up,`,
+    `or at ${time(Date.now() / 1000 + seconds, "short")} (in ${wholeDuration(seconds)}).`,
+  ].join(" "));
+}
+
+/** Update the list of problems: one block for each incident, for each maintenance, and for the resolved problems. */
 export function drawHealth(view) {
-  const { health, reporters } = view;
+  const { health, members, reporters } = view;
   const current = withSuspected(incidents(health), health);
   const [resolved, ...related] = inStage("ending", health.ending);
   // Neither a warning nor a resolved problem means that the sidecar knows the state of the cluster.
   const verdict = current.length === 0 || (health.unknown && !health.unknown_check && !health.suspected);
-  const items = [...current, ...(verdict ? [null] : []), ...(resolved ? [{ ...resolved, related }] : [])];
-  updateChildren(byId("checks"), items, (problem) => (problem ? problemKey(problem) : ""),
-    (problem) => (problem ? newProblem(problem) : newVerdict()),
-    (item, problem) => {
-      if (!problem) drawVerdict(item, view);
-      else drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : "");
-    });
+  const ofProblem = (problem) => ({
+    key: problemKey(problem),
+    build: () => newProblem(problem),
+    draw: (item) => drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : ""),
+  });
+  const ofMember = (member) => ({ key: `maintenance ${member.id}`, build: newMaintenance, draw: (item) => drawMaintenance(item, member) });
+  const blocks = [
+    ...current.filter(({ muted }) => !muted).map(ofProblem),
+    ...members.filter((member) => overrideOf(member)?.until_online).map(ofMember),
+    ...current.filter(({ muted }) => muted).map(ofProblem),
+    ...(verdict ? [{ key: "", build: newVerdict, draw: (item) => drawVerdict(item, view) }] : []),
+    ...(resolved ? [ofProblem({ ...resolved, related })] : []),
+  ];
+  updateChildren(byId("checks"), blocks, ({ key }) => key, ({ build }) => build(), (item, { draw }) => draw(item));
 }
 
 /** Update the list of what the sidecar can't see. */

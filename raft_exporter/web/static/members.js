@@ -3,7 +3,7 @@
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { drawLegend, drawStrip, newStrip } from "./history.js";
 import { pageOf } from "./sidecars.js";
-import { drawnState, glyph, index, wholeDuration } from "./words.js";
+import { drawnState, glyph, index, overrideOf, wholeDuration } from "./words.js";
 
 const MAX_ONLINE = 10;
 let all = false;
@@ -75,10 +75,11 @@ function drawRow(row, member, history, reasons, change) {
   setText(role, [known && member.role, suffrage, member.own && "this node"].filter(Boolean).join(", "));
   setText(address, member.name === member.address ? "" : member.address);
 
-  const override = member.override ?? member.muted_by;
+  const override = overrideOf(member);
   const [state, since] = status.children;
   const drawn = drawnState(member);
-  const mark = override ? (override.state === "ignore" ? " (ignored)" : " (override)") : "";
+  const kind = override?.until_online ? "maintenance" : "override";
+  const mark = override ? ` (${kind === "override" && override.state === "ignore" ? "ignored" : kind})` : "";
   setAttribute(state, "data-state", drawn);
   setText(state, `${glyph(drawn)} ${drawn}${mark}`);
   setText(since, drawn === member.judged_state ? `for ${wholeDuration(member.away_seconds ?? member.since_seconds)}` : "");
@@ -86,7 +87,7 @@ function drawRow(row, member, history, reasons, change) {
   const detected = reasonText(member, reasons);
   const [why, consequence] = reason.children;
   setText(why, override
-    ? `override by ${override.author}, expires in ${wholeDuration(override.expires_in_seconds)}: ${override.reason}. ` +
+    ? `${kind} by ${override.author}, expires in ${wholeDuration(override.expires_in_seconds)}: ${override.reason}. ` +
       `Detected state: ${member.judged_state}, ${detected}`
     : detected);
   const effect = member.if_it_fails;

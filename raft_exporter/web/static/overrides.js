@@ -1,7 +1,7 @@
 // The list of overrides, and the dialog that sets and clears them.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { glyph, nameOf, wholeDuration } from "./words.js";
+import { glyph, nameOf, overrideOf, wholeDuration } from "./words.js";
 
 const dialog = byId("change");
 const form = dialog.querySelector("form");
@@ -28,13 +28,13 @@ export function setUpOverrides(hello) {
 
 /** Update the list of active overrides. */
 export function drawOverrides(view) {
-  const overridden = view.members.filter((member) => member.override ?? member.muted_by);
+  const overridden = view.members.filter(overrideOf);
   const items = overridden.length ? overridden : [null];
   updateChildren(byId("overrides"), items, (member) => member?.id ?? "", newItem, (item, member) => {
     if (!member) return;
-    const { state, author, reason, expires_in_seconds: seconds } = member.override ?? member.muted_by;
+    const { state, author, reason, expires_in_seconds: seconds, until_online: isMaintenance } = overrideOf(member);
     setText(item.firstElementChild,
-      `${member.name}: ${glyph(state)} ${state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
+      `${member.name}: ${glyph(state)} ${isMaintenance ? MAINTENANCE : state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
     item.lastElementChild.ariaLabel = `Clear the override for ${member.name}`;
     item.lastElementChild.onclick = () => change.clear(member.id);
   });

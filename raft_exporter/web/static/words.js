@@ -14,6 +14,9 @@ export const glyph = (state) => GLYPHS[state] ?? "?";
 export const drawnState = (member, state = member.state) =>
   (state === "online" && member.judged_state === "online" && ["at_risk", "lost"].includes(member.standing) ? "not counted" : state);
 
+/** Return the override of a member, even if only another sidecar has it. Null if it has none. */
+export const overrideOf = (member) => member.override ?? member.muted_by;
+
 /** Format a duration, for example 0.31s, 12s, 3m20s or 5h02m. */
 export function duration(seconds) {
   if (seconds === null || seconds === undefined) return UNKNOWN;
