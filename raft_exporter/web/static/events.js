@@ -1,7 +1,7 @@
 // The event log: the latest events as a list, and those of the last hour for the strips.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { json } from "./sidecars.js";
+import { json, LONG_TIMEOUT_MS, RETRY_MS } from "./sidecars.js";
 import { time } from "./words.js";
 
 const FIRST_SHOWN = 8;
@@ -11,12 +11,13 @@ const MAX_FETCHED = 1000;
 const MAX_ANNOUNCED = 5;
 let entries = [];
 let shown = FIRST_SHOWN;
-let fetched = false;
+/** The event whose predecessors the page has asked for. */
+let requested = null;
 
 /** Replace all events. A restarted sidecar may number its events from the beginning. */
 export function resetEvents(events) {
   entries = events.entries;
-  fetched = false;
+  byId("incomplete").hidden = true;
   draw();
 }
 
@@ -31,13 +32,26 @@ export function addEvents(events) {
 /** Return the known events, oldest first. If they begin after this Unix time, fetch older ones for the next call. */
 export function eventsSince(since) {
   const [oldest] = entries;
-  if (!fetched && oldest?.id > 1 && oldest.at > since) {
-    fetched = true;
-    json(`api/v1/events?before=${oldest.id}&limit=${MAX_FETCHED}`).then((older) => {
-      if (older && entries[0] === oldest) entries = [...older.entries, ...entries];
-    });
+  if (oldest !== requested && oldest?.id > 1 && oldest.at > since && entries.length < MAX_KEPT) {
+    requested = oldest;
+    fetchBefore(oldest);
   }
   return entries;
+}
+
+/** Fetch the events before the oldest one. After a failure, let a later `eventsSince` ask again. */
+async function fetchBefore(oldest) {
+  const older = await json(`api/v1/events?before=${oldest.id}&limit=${MAX_FETCHED}`, LONG_TIMEOUT_MS);
+  if (entries[0] !== oldest) return;
+  byId("incomplete").hidden = older !== null;
+  if (older) {
+    entries = [...older.entries, ...entries];
+    draw();
+  } else {
+    setTimeout(() => {
+      if (requested === oldest) requested = null;
+    }, RETRY_MS);
+  }
 }
 
 function draw() {

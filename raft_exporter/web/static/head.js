@@ -32,15 +32,15 @@ export function drawHead({ node, members, health }, name) {
   else showEffect(health.suspected ? "suspected" : health.effect || "unknown");
 }
 
-/** Show why the page is not up to date. `problem` is empty if it is. */
-export function showConnection(problem) {
+/** Show why the page is not up to date. `problem` is empty if it is. `badge` replaces the words "Not connected". */
+export function showConnection(problem, badge) {
   const state = problem ? "stale" : "live";
   setAttribute(document.body, "data-live", state);
   setAttribute(byId("live"), "data-live", state);
   setText(byId("live"), state);
   byId("stale").hidden = !problem;
   setText(byId("stale"), problem);
-  if (problem) showEffect("stale");
+  if (problem) showEffect("stale", badge);
 }
 
 function showEffect(effect, text = EFFECTS[effect][0]) {

@@ -17,11 +17,26 @@ import { setNames, wholeDuration } from "./words.js";
 
 let reasons = {};
 let version = null;
+/** Whether an error has interrupted the last update, so that parts of the page show older data. */
+let isBroken = false;
 
 function draw(view) {
+  isBroken = true;
+  try {
+    drawSections(view);
+    isBroken = false;
+  } finally {
+    if (isBroken) showBroken();
+  }
+}
+
+const showBroken = () =>
+  showConnection("Stale: this page failed to show the latest data. Reload it, or run raft-exporter status.", "Not up to date");
+
+function drawSections(view) {
   setNames(view.members);
   const history = historyOf(view, eventsSince(view.at - HOUR));
-  drawHead(view, cluster);
+  drawHead(view, view.cluster);
   drawWrites(history);
   drawHealth(view);
   drawSummary(view);
@@ -43,7 +58,8 @@ function start(hello) {
 }
 
 function showAge(live, age, problem) {
-  if (live) showConnection("");
+  if (live && isBroken) showBroken();
+  else if (live) showConnection("");
   else if (age === null) showConnection(`Not connected: the sidecar ${problem}.`);
   else showConnection(`Stale: the sidecar ${problem}. This data is ${coarse(age)} old.`);
 }
@@ -57,5 +73,5 @@ change.done = async () => {
   if (response?.ok) draw(await response.json());
 };
 
-const cluster = await findSidecars();
+await findSidecars();
 follow({ hello: start, cluster: draw, journal: resetEvents, news: addEvents, state: showAge });

@@ -76,6 +76,7 @@ function drawRow(row, member, history, reasons, change) {
   setText(address, member.name === member.address ? "" : member.address);
 
   const override = overrideOf(member);
+  row.toggleAttribute("data-overridden", Boolean(override));
   const [state, since] = status.children;
   const drawn = drawnState(member);
   const kind = override?.until_online ? "maintenance" : "override";

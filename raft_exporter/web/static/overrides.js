@@ -6,10 +6,12 @@ import { glyph, nameOf, overrideOf, wholeDuration } from "./words.js";
 const dialog = byId("change");
 const form = dialog.querySelector("form");
 const fields = form.elements;
+const notStored = byId("not-stored");
 let send = null;
 
 /** Not a state: "ignore" until the member was down and is online again. */
 const MAINTENANCE = "maintenance";
+const NOT_STORED = "Override changed, but not stored: a restart of this sidecar reverts it.";
 const EXPLAINED = {
   ignore: "ignore (show the detected state, no alerts)",
   [MAINTENANCE]: "maintenance (no alerts until it is back)",
@@ -119,13 +121,17 @@ form.addEventListener("submit", async (event) => {
     dialog.close();
     // The "Clear" button disappears with the override: move the focus to its section.
     if (byId("only-set").hidden) byId("overrides-title").focus();
-    setText(byId("announcement"),
-      stored ? "Override changed." : "Override changed, but not stored: a restart of this sidecar reverts it.");
+    setText(byId("announcement"), stored ? "Override changed." : NOT_STORED);
+    setText(notStored.firstElementChild, stored ? "" : NOT_STORED);
+    notStored.hidden = stored;
     change.done();
   } catch (error) {
     setText(byId("change-error"), error instanceof TypeError ? "The sidecar is unreachable." : error.message);
   } finally {
     button.disabled = false;
   }
+});
+notStored.lastElementChild.addEventListener("click", () => {
+  notStored.hidden = true;
 });
 byId("change-cancel").addEventListener("click", () => dialog.close());

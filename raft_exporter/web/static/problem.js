@@ -43,7 +43,9 @@ export function drawProblem(item, problem, seen) {
   setText(title, problem.title || problem.summary);
   setText(text, kind === "ending" ? "" : `${problem.text} ${seen}`.trim());
   drawLine(action, problem.action, problem);
-  updateChildren(related, problem.related ?? [], problemKey, newLine, (line, each) => {
+  // Both ends of a broken link have a problem, with the same summary.
+  const lines = (problem.related ?? []).filter((each, index, all) => all.findIndex(({ summary }) => summary === each.summary) === index);
+  updateChildren(related, lines, problemKey, newLine, (line, each) => {
     const differs = kindOf(each) !== kind && (each.muted || each.stage === "confirming");
     drawLine(line, differs ? `${each.summary} (${kindOf(each)})` : each.summary, each);
   });

@@ -1,7 +1,7 @@
 // The cards: writes, failure tolerance and leader.
 
 import { byId, setAttribute, setText } from "./dom.js";
-import { duration, latency, nameOf, shortNameOf, time, tolerance, voters } from "./words.js";
+import { duration, latency, list, nameOf, shortNameOf, time, tolerance, voters } from "./words.js";
 
 /** By the state of the leader. In all other states, the page does not know whether it works. */
 const LEVELS = { online: "good", stalled: "bad", offline: "bad" };
@@ -14,7 +14,7 @@ let commits = [];
 export function drawSummary({ node, quorum, members, health }) {
   setText(byId("tolerance"), tolerance(quorum));
   setAttribute(byId("tolerance"), "data-level", toleranceLevel(quorum, health));
-  setText(byId("voters"), voters(quorum));
+  setText(byId("voters"), detectedVoters(quorum, members));
 
   // An override does not change whether the leader works.
   const leading = members.find((member) => member.id === health.leader);
@@ -35,6 +35,15 @@ export function drawSummary({ node, quorum, members, health }) {
   setText(byId("writes"), writes);
   setAttribute(byId("writes"), "data-level", writesLevel);
   setText(byId("commits"), failed ? failedSince(failed) : health.writes ? workingWrites(health, node) : health.writes_text);
+}
+
+/** Return the count of online voters. The sidecar's count includes a failed voter that an override forces to online. */
+function detectedVoters(quorum, members) {
+  const forced = members.filter(({ override, judged_state: detected, suffrage, removed }) =>
+    override?.state === "online" && ["offline", "stalled"].includes(detected) && suffrage === "voter" && !removed);
+  if (!forced.length) return voters(quorum);
+  const count = voters({ ...quorum, voters_online: quorum.voters_online - forced.length });
+  return `${count}. Only an override shows ${list(forced.map(({ name }) => name))} as online.`;
 }
 
 /** Return the latency and the rate of the writes, as far as they are known. */
