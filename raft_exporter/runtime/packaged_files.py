@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from importlib.resources import files
+from importlib.resources.abc import Traversable
 from pathlib import Path
 from typing import Final
 
@@ -13,11 +14,6 @@ PROVISIONING_FILES: Final = ("datasources/raft.yml", "dashboards/raft.yml")
 """Files for Grafana's folder ``provisioning``."""
 
 RUNBOOK_PAGE: Final = "alerts.md"
-MANUAL_PAGES: Final = (
-    *(RUNBOOK_PAGE, "alerting.md", "concepts.md", "configuration.md", "dashboards.md", "fleet.md"),
-    *("glossary.md", "installation.md", "operations.md", "security.md", "systems.md", "troubleshooting.md"),
-)
-"""The pages of the docs in the package: the runbook, the pages that it links to, and some further ones."""
 
 
 def rules_text() -> str:
@@ -35,8 +31,14 @@ def provisioning_texts() -> dict[str, str]:
     return {name: _text("grafana/provisioning", name) for name in PROVISIONING_FILES}
 
 
+def manual_pages() -> list[str]:
+    """Return the file names of all pages of the manual. The pages for developers do not belong to it."""
+    folder = next((place for place in _places("docs") if place.is_dir()), None)
+    return sorted(item.name for item in folder.iterdir() if item.name.endswith(".md")) if folder else []
+
+
 def manual_text(name: str) -> str:
-    """Return the Markdown of one of the :data:`MANUAL_PAGES`."""
+    """Return the Markdown of one of the :func:`manual_pages`."""
     return _text("docs", name)
 
 
@@ -72,8 +74,13 @@ def write_out(directory: Path, texts: dict[str, str]) -> Iterator[Path]:
         yield path
 
 
+def _places(folder: str) -> tuple[Traversable, ...]:
+    """Return where a folder is in the installed package, and where it is in the repository."""
+    return files("raft_exporter") / folder, Path(__file__).parents[2] / folder
+
+
 def _text(folder: str, name: str) -> str:
-    for place in (files("raft_exporter") / folder, Path(__file__).parents[2] / folder):
+    for place in _places(folder):
         if (place / name).is_file():
             return (place / name).read_text(encoding="utf-8")
     raise RaftExporterError(f"this installation lacks {name}: expected it in the package, or in {folder}/")

@@ -1,4 +1,4 @@
-"""Serves the runbook of the alerts, and the pages of the docs that it links to, as HTML.
+"""Serves the runbook of the alerts, and all other pages of the manual, as HTML.
 
 So the links in notifications work without access to any other web site. The pages need no password.
 """
@@ -10,15 +10,17 @@ import posixpath
 import re
 import tarfile
 import time
+from collections.abc import Iterable, Iterator
 from functools import cache
 from itertools import pairwise
 from typing import Final
+from urllib.parse import urlsplit
 
 from aiohttp import web
 lazy from markdown_it import MarkdownIt  # slow to import, and rarely needed
 lazy from markdown_it.token import Token
 
-from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
+from raft_exporter.runtime.packaged_files import RUNBOOK_PAGE, manual_pages, manual_text
 from raft_exporter.web.page import POLICY, static_files
 
 _PAGE: Final = """\
@@ -39,8 +41,8 @@ _PAGE: Final = """\
 </body>
 </html>
 """
-_COMMENT: Final = re.compile(r"^<!--.*-->$", re.MULTILINE)
-"""Matches a line with an HTML comment, such as those that mark generated text in the docs.
+_HTML: Final = re.compile(r"^<!--.*-->$|^<picture>$(?s:.*?)^</picture>$", re.MULTILINE)
+"""Matches the lines of a picture, or of an HTML comment, such as those that mark generated text in the docs.
 
 These lines are removed before rendering. The renderer accepts no HTML, so it would show them as text.
 """
@@ -49,7 +51,7 @@ _ESCAPED_ANCHOR: Final = re.compile(r"&lt;a id=&quot;([\w-]+)&quot;&gt;&lt;/a&gt
 
 The renderer escapes all HTML, so the page restores this one tag.
 """
-_SERVED_AS: Final = {name: name.replace(".md", ".html") for name in MANUAL_PAGES} | {
+_SERVED_AS: Final = {name: name.replace(".md", ".html") for name in manual_pages()} | {
     RUNBOOK_PAGE: "runbook.html"
 }
 _STYLE: Final = ("page.css", "icon.svg")
@@ -68,7 +70,7 @@ _SIGN_IN: Final = """\
 
 def runbook_routes() -> list[web.RouteDef]:
     """Return the route of each page, and that of the archive with all of them."""
-    return [*map(_route, MANUAL_PAGES), web.get(f"/page/{_ARCHIVE}", _send_archive)]
+    return [*map(_route, _SERVED_AS), web.get(f"/page/{_ARCHIVE}", _send_archive)]
 
 
 def sign_in_page(request: web.Request) -> web.Response:
@@ -118,7 +120,7 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
     Only a page that ``is_served`` by a sidecar links to the status page.
     """
     parser = MarkdownIt("commonmark", {"html": False}).enable("table")
-    tokens = parser.parse(_COMMENT.sub("", markdown))
+    tokens = parser.parse(_HTML.sub("", markdown))
     headings = [
         (heading, "".join(each.content for each in text.children or ()))
         for heading, text in pairwise(tokens)
@@ -128,9 +130,8 @@ def runbook_page(markdown: str, *, is_served: bool = True) -> str:
         heading.attrSet("id", re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-"))
     for token in tokens:
         _adapt(token)
-        token.children = token.children and [each for each in token.children if each.type != "image"]
-        for link in (each for each in token.children or () if each.type == "link_open"):
-            _redirect(link)
+        if token.children:
+            token.children = [*_with_targets(each for each in token.children if each.type != "image")]
     title = html.escape(headings[0][1]) if headings else "Runbook"
     body = _ESCAPED_ANCHOR.sub(r'<a id="\1"></a>', parser.renderer.render(tokens, parser.options, {}))
     status_link = '<a href="../">Status page</a>' if is_served else ""
@@ -149,13 +150,25 @@ def _adapt(token: Token) -> None:
         token.attrSet("tabindex", "0")
 
 
-def _redirect(link: Token) -> None:
-    """Point a link at the page that the sidecar serves.
+def _with_targets(tokens: Iterable[Token]) -> Iterator[Token]:
+    """Yield the tokens of a paragraph, with only links that a browser can follow.
 
-    A link to any other file of the repository loses its target, and names the file in its tooltip.
+    A link to a page of the manual points at the served page. The sidecar serves no other file of the
+    repository, so a link to one becomes its text, followed by the path of that file.
     """
-    name, mark, anchor = str(link.attrGet("href")).partition("#")
-    if name in _SERVED_AS:
-        link.attrSet("href", _SERVED_AS[name] + mark + anchor)
-    elif name and not name.startswith("http"):
-        link.attrs = {"title": f"In the source: {posixpath.normpath(f'docs/{name}')}"}
+    path = ""
+    for token in tokens:
+        if token.type == "link_open":
+            name, mark, anchor = str(token.attrGet("href")).partition("#")
+            if name in _SERVED_AS:
+                token.attrSet("href", _SERVED_AS[name] + mark + anchor)
+            elif name and not urlsplit(name).scheme:
+                path = posixpath.normpath(f"docs/{name}")
+                continue
+        elif token.type == "link_close" and path:
+            yield Token("text", "", 0, content=" (")
+            yield Token("code_inline", "code", 0, content=path)
+            yield Token("text", "", 0, content=" in the source code)")
+            path = ""
+            continue
+        yield token

@@ -4,12 +4,14 @@ import html
 import io
 import re
 import tarfile
+import tomllib
+from pathlib import Path
 from urllib.parse import unquote
 
 import pytest
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.runtime.packaged_files import MANUAL_PAGES, RUNBOOK_PAGE, manual_text
+from raft_exporter.runtime.packaged_files import RUNBOOK_PAGE, manual_pages, manual_text
 from raft_exporter.web.runbook import manual_archive, runbook_page
 
 
@@ -27,13 +29,21 @@ def test_links_lead_to_served_pages_and_never_to_a_copy_of_the_repository():
         'href="#raftnoleader"',
         'href="https://example.com/"',
         'href="runbook.html"',
-        'title="In the source: x.yml"',
     ]
+    assert " e (<code>x.yml</code> in the source code)</p>" in page
+
+
+def test_the_package_has_each_page_of_the_manual():
+    project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())
+    packed = project["tool"]["hatch"]["build"]["targets"]["wheel"]["force-include"]
+    assert {name for name in packed if name.startswith("docs/")} == {
+        f"docs/{each}" for each in manual_pages()
+    }
 
 
 def test_each_page_of_the_manual_that_the_runbook_links_to_is_served_with_its_anchors():
     links = set(re.findall(r"\]\((\w+\.md)#?([\w-]*)\)", manual_text(RUNBOOK_PAGE)))
-    assert {name for name, _ in links} <= set(MANUAL_PAGES)
+    assert {name for name, _ in links} <= set(manual_pages())
     for name, anchor in links:
         assert f' id="{anchor}' in runbook_page(manual_text(name))
 
@@ -42,6 +52,7 @@ def test_a_page_has_its_title_and_no_pictures():
     page = runbook_page("# A & B\n\n![x](pictures/x.png) text")
     assert "<title>A &amp; B</title>" in page
     assert "<img" not in page
+    assert "png" not in runbook_page('<picture>\n  <img src="pictures/x.png">\n</picture>\n\ntext')
 
 
 def test_a_table_is_aligned_without_inline_styles():
@@ -74,5 +85,6 @@ def test_the_published_runbook_has_no_dead_link():
         for name, text in files.items()
         for target, anchor in re.findall(r' (?:href|src)="(?!https?:)([^"#]*)#?([^"]*)"', text)
     ]
-    assert ("operations.html", "recover-a-lost-quorum") in links
+    assert "recover-a-lost-quorum" in {anchor for _, anchor in links}
+    assert [name for name, text in files.items() if re.search(r"<a(?! href=| id=)[ >]", text)] == []
     assert [(name, anchor) for name, anchor in links if anchor not in anchors.get(name, ())] == []
