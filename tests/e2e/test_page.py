@@ -2,6 +2,7 @@
 
 import itertools
 import re
+import time
 from contextlib import ExitStack, contextmanager
 
 import pytest
@@ -249,11 +250,15 @@ def test_a_maintenance_ends_when_the_node_is_back(cluster, victim, page):
     page.get_by_label("Your name").fill("ann")
     page.get_by_label("Token").fill(TOKEN)
     page.get_by_role("button", name="Set").click()
-    expect(page.locator("#overrides")).to_contain_text(f"{victim}: ⊘ ignore by ann")
+    expect(page.locator("#overrides")).to_contain_text(f"{victim}: ⊘ maintenance by ann")
+    expect(page.locator("#checks")).to_contain_text(f"The next restart is reserved for {victim}.")
+    expect(page.locator("#events")).to_contain_text(f"ann started a maintenance of {victim}")
     with killed(cluster, victim):
         expect(row(page, victim).locator(".state")).to_contain_text("offline")
     # The member must be up to date for 20 s first.
     expect(page.locator("#overrides")).to_have_text("No overrides.", timeout=60_000)
+    expect(page.locator("#checks")).not_to_contain_text("maintenance")
+    expect(page.locator("#events")).to_contain_text(f"ended the maintenance of {victim}: online again")
 
 
 def test_overrides_can_be_set_and_cleared_with_the_keyboard(victim, other_sidecar, visit):
@@ -320,6 +325,52 @@ def test_the_page_reconnects_after_a_restart_of_the_sidecar(cluster, sidecar, st
     texts = [entry.text for entry in reversed(events(sidecar))]
     assert texts.count("this sidecar started") > 1
     until("the events after the restart", lambda: event_texts(page)[-len(texts) :] == texts)
+
+
+def seconds_in(text):
+    """Return the seconds of the first duration in a text, such as 12s or 1m32s."""
+    minutes, seconds = re.search(r"(?:(\d+)m)?(\d+)s", text).groups("0")
+    return 60 * int(minutes) + int(seconds)
+
+
+def test_a_restart_of_the_sidecar_keeps_the_strips_and_the_start_of_a_problem(
+    cluster, leader, victim, sidecar, status_page
+):
+    status_page.allow(CONNECTION_ERRORS)
+    status_page.open()
+    page = status_page.page
+    strip, since = row(page, leader).locator(".strip"), page.locator("#checks .top .note").first
+    with killed(cluster, victim):
+        expect(page.locator("#checks .label").first).to_have_text("Critical", timeout=60_000)
+        online, lasted = seconds_in(strip.get_attribute("aria-label")), seconds_in(since.inner_text())
+        sidecar.stop()
+        sidecar.start()
+        until("the sidecar", sidecar.view)
+        status_page.open()
+        expect(page.locator("#checks .label").first).to_have_text("Critical", timeout=60_000)
+        started = [each for each in events(sidecar) if each.kind == "started"][-1]
+        assert seconds_in(since.inner_text()) >= lasted + time.time() - started.last_run.until - 3
+        assert seconds_in(strip.get_attribute("aria-label")) >= online
+
+
+def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, victim, sidecar, page):
+    with killed(cluster, victim):
+        expect(page.locator("#checks .label").first).to_have_text("Critical", timeout=60_000)
+        last = events(sidecar)[-1].id
+        row(page, victim).get_by_role("button").click()
+        page.get_by_label("State").select_option("online")
+        for label, text in (("Reason", "test"), ("Your name", "ann"), ("Token", TOKEN)):
+            page.get_by_label(label).fill(text)
+        page.get_by_role("button", name="Set").click()
+        expect(page.locator("#events")).to_contain_text("muted by an override after")
+        assert [each.text for each in events(sidecar) if each.id > last and "solved" in each.text] == []
+        expect(page.locator("#checks")).not_to_contain_text("Resolved")
+        expect(page.locator("#voters")).to_have_text(
+            f"2 of 3 voters online, quorum 2. Only an override shows {victim} as online."
+        )
+        page.get_by_role("button", name=f"Clear the override for {victim}").click()
+        page.get_by_role("dialog").get_by_role("button", name="Clear").click()
+        expect(page.locator("#overrides")).to_have_text("No overrides.")
 
 
 def test_the_page_is_stale_while_the_sidecar_is_frozen(cluster, sidecar, page):

@@ -11,8 +11,6 @@ from playwright.sync_api import expect
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.config import Config
-from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
@@ -24,7 +22,9 @@ from raft_exporter.views.times import duration
 from raft_exporter.views.wording import voters_and_tolerance
 from raft_exporter.web import stream
 from raft_exporter.web.runbook import runbook_routes
+from tests.cluster.story import refused
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults
+from tests.health.sidecars import Sidecars
 from tests.web.fake_sidecar import TOKEN, cluster, member, offline_check, overridden, quorum_view
 
 pytestmark = pytest.mark.lab
@@ -73,6 +73,13 @@ def empty():
     node = replace(THREE.node, id=None, up=False, role=Role.UNKNOWN, leader=None, has_leader=None, term=None)
     nothing = replace(THREE.quorum, voters=None, quorum=None, voters_online=None, failure_tolerance=None)
     return replace(THREE, node=node, quorum=nothing, members=(), reporters=())
+
+
+def in_maintenance(reason="upgrade", *, reserved=True):
+    """Return a cluster in which n2 is in maintenance."""
+    one = overridden(member("n2"), "ann", reason)
+    one = replace(one, override=replace(one.override, until_online=True), reserved=reserved)
+    return cluster(member("n1"), one, member("n3"))
 
 
 def unhealthy():
@@ -241,6 +248,11 @@ def change(at, before, after, seconds):
     return {"at": at, "peer": "n1", "before": before, "after": after, "before_for": seconds}
 
 
+def restart(stopped_at, at, state, seconds):
+    members = [{"peer": "n1", "state": state, "seconds": seconds}]
+    return {"at": at, "kind": "started", "last_run": {"until": stopped_at, "members": members}}
+
+
 def test_a_strip_has_only_the_time_that_the_sidecar_saw(show):
     page = show(THREE)[1].page
     history = """async ([view, events]) => {
@@ -274,6 +286,25 @@ def test_a_strip_has_only_the_time_that_the_sidecar_saw(show):
         ),
         # The sidecar stopped at an unknown time, and started again.
         (499, None, [first, change(3501, "unknown", "online", 1)], [400, [["online", 3501, 4000]]]),
+        # The sidecar was stopped for 30 s, in the middle of a stall.
+        (
+            469,
+            None,
+            [
+                first,
+                change(3475, "online", "stalled", 3375),
+                restart(3500, 3530, "stalled", 25),
+                change(3531, "unknown", "online", 1),
+            ],
+            [400, [["online", 400, 3475], ["stalled", 3475, 3500], ["online", 3531, 4000]]],
+        ),
+        # The time in a restored state includes the time in which the sidecar was stopped.
+        (
+            1000,
+            None,
+            [restart(3500, 3530, "online", 500)],
+            [2980, [["online", 3000, 3500], ["online", 3530, 4000]]],
+        ),
         # The sidecar was paused for ten minutes.
         (3300, 3000, [first], [400, [["online", 400, 2400], ["online", 3000, 4000]]]),
         # A new leader is no change of its state.
@@ -288,16 +319,28 @@ def test_a_strip_has_only_the_time_that_the_sidecar_saw(show):
         assert page.evaluate(history, [msgspec.to_builtins(view), events]) == expected, events
 
 
-def test_a_strip_has_events_that_are_older_than_those_of_the_stream(show):
+def fail_once(status_page, path):
+    """Let the next request for a path fail."""
+    status_page.allow(f"{path}.*ERR_FAILED", f"ERR_FAILED.*{path}")
+    status_page.page.route(f"**/{path}*", lambda route: route.abort(), times=1)
+
+
+@pytest.mark.parametrize("first_request_fails", [False, True])
+def test_a_strip_has_events_that_are_older_than_those_of_the_stream(show, first_request_fails):
     sidecar, status_page = show(THREE)
+    if first_request_fails:
+        fail_once(status_page, "api/v1/events")
     at = THREE.at - 600
     sidecar.event_log.add(Entry(0, at, EntryKind.STATE, "n2", State.OFFLINE, State.ONLINE, before_for=120.0))
     for _ in range(stream.SHOWN_EVENTS):
         sidecar.event_log.add(Entry(0, at, EntryKind.JOINED, "n9"))
     status_page.open()
     page = status_page.page
+    if first_request_fails:
+        expect(page.locator("#incomplete")).to_be_visible()
     strip = page.locator('#members [data-key="n2"] .strip')
     expect(strip).to_have_attribute("aria-label", re.compile(r"12 minutes: offline for 2m00s"))
+    expect(page.locator("#incomplete")).to_be_hidden()
     before = page.locator("#events li").count()
     page.get_by_role("button", name="older events").click()
     assert page.locator("#events li").count() > before
@@ -311,6 +354,21 @@ def test_the_manual_fits_a_phone_and_its_policy_blocks_nothing(show):
     for route in (each for each in runbook_routes() if each.path.endswith(".html")):
         page.goto(sidecar.url + route.path)
         assert page.evaluate("document.documentElement.scrollWidth") <= 390, route.path
+
+
+def test_each_link_in_the_served_manual_has_a_target(show):
+    sidecar, status_page = show(THREE)
+    page = status_page.page
+    status_page.allow(r"icon\.svg: net::ERR_ABORTED")
+    targets, links = {f"{sidecar.url}/"}, set()
+    for route in (each for each in runbook_routes() if each.path.endswith(".html")):
+        page.goto(url := sidecar.url + route.path)
+        ids = page.locator("[id]").evaluate_all("(all) => all.map(({ id }) => id)")
+        targets |= {url, *(f"{url}#{each}" for each in ids)}
+        found = page.locator("a:not([id])").evaluate_all("(all) => all.map(({ href }) => decodeURI(href))")
+        links |= {(route.path, each) for each in found if not each or each.startswith(sidecar.url)}
+    assert links
+    assert {(path, link) for path, link in links if link not in targets} == set()
 
 
 def test_a_solved_problem_does_not_hide_that_the_state_is_unknown(show):
@@ -331,7 +389,7 @@ def test_the_page_says_what_the_sidecar_cannot_see(show):
     expect(status_page.page.locator("#blind")).to_be_hidden()
 
 
-@pytest.mark.parametrize("drawn", [nine, lone, empty, unhealthy])
+@pytest.mark.parametrize("drawn", [nine, lone, empty, unhealthy, in_maintenance])
 def test_any_cluster_is_displayed_correctly(drawn, show):
     page = show(drawn())[1].page
     assert appearance_faults(page) == []
@@ -471,7 +529,7 @@ def test_an_address_stays_on_one_line(show):
 
 def test_the_page_links_the_pages_of_the_other_members(show):
     sidecar, status_page = show(THREE)
-    sidecar.config = Config(cluster=ClusterConfig(name="orders"))
+    sidecar.view = replace(THREE, cluster="orders")
     sidecar.groups = [
         TargetGroup((f"10.0.0.{each}:19641",), {"__scheme__": "https", "__meta_raft_peer": f"n{each}"})
         for each in (1, 2)
@@ -638,3 +696,96 @@ def test_the_page_shows_the_versions_only_while_they_differ(show):
     expect(cells.first).to_be_visible()
     sidecar.view = running("1.21.0", "1.21.0", "")
     expect(cells.first).to_be_hidden()
+
+
+def test_a_maintenance_is_shown_with_its_member_and_its_end(show):
+    sidecar, status_page = show(in_maintenance())
+    page = status_page.page
+    first = page.locator("#checks li").first
+    expect(first).to_contain_text("n2 is in maintenance. The next restart is reserved for n2.")
+    expect(first).to_contain_text(re.compile(r"ends when n2 has restarted.*or at .*\d:\d\d \(in 2h00m\)"))
+    expect(page.locator('#members [data-key="n2"] .state')).to_have_text("● online (maintenance)")
+    expect(page.locator("#overrides span")).to_have_text(
+        "n2: ⊘ maintenance by ann, expires in 2h00m: upgrade"
+    )
+    sidecar.view = in_maintenance(reserved=False)
+    expect(first).to_contain_text("The next restart is not reserved for n2.")
+    sidecar.view = cluster(member("n1"), overridden(member("n2"), "ann", "disk swap"))
+    expect(page.locator("#checks")).not_to_contain_text("maintenance")
+
+
+def test_a_long_reason_has_the_whole_width_of_a_phone(show):
+    page = show(in_maintenance(("the disk is being swapped, " * 20)[:500]))[1].page
+    page.set_viewport_size({"width": 390, "height": 800})
+    row, reason = (
+        page.locator(f'#members [data-key="n2"] {each}').bounding_box() for each in ("", ".reason")
+    )
+    assert reason["width"] == row["width"]
+    assert row["height"] < 500
+
+
+def test_both_ends_of_a_cut_link_share_one_line(show):
+    summary = "n2 and n3 can't connect to each other's Raft port."
+    at_risk = replace(
+        offline_check("n2"), check="quorum_at_risk", peer=None, severity="critical", incident="x"
+    )
+    ends = (
+        replace(offline_check(peer), check="peer_unreachable", summary=summary, incident="x", fold="related")
+        for peer in ("n2", "n3")
+    )
+    page = show(replace(THREE, health=HealthView("critical", (at_risk, *ends))))[1].page
+    expect(page.locator("#checks .related span")).to_have_text([summary])
+
+
+def test_the_page_does_not_call_a_link_unverified_that_its_sidecar_sees_as_cut(show):
+    sidecars, ways = Sidecars().run(40), (("n2", "n3"), ("n3", "n2"))
+    sidecars.blocked |= dict.fromkeys(ways, refused)
+    sidecars.run(40).deaf.update(ways)
+    page = show(sidecars.run(20).view("n2"))[1].page
+    expect(page.locator("#checks")).to_contain_text("n2 can't connect to the Raft port of n3.")
+    expect(page.locator("#checks")).not_to_contain_text("unverified")
+
+
+def test_the_name_and_the_links_do_not_depend_on_the_first_request(show):
+    sidecar, status_page = show(replace(THREE, cluster="orders"))
+    sidecar.groups = [TargetGroup(("10.0.0.2:19641",), {"__scheme__": "http", "__meta_raft_peer": "n2"})]
+    for path in ("sd", "api/v1/configuration"):
+        fail_once(status_page, path)
+    status_page.open()
+    page = status_page.page
+    expect(page.locator("#cluster")).to_have_text("orders")
+    expect(page.get_by_role("link", name="n2")).to_have_attribute("href", "http://10.0.0.2:19641/")
+
+
+def test_the_page_is_not_live_while_it_fails_to_draw(show):
+    sidecar, status_page = show(THREE)
+    status_page.allow("page error")
+    page = status_page.page
+    sidecar.view = replace(THREE, quorum=None)
+    expect(page.locator("#stale")).to_contain_text("failed to show the latest data")
+    expect(page.locator("#live")).to_have_text("stale")
+    expect(page.locator("#status")).to_have_text("Not up to date")
+    sidecar.view = THREE
+    expect(page.locator("#live")).to_have_text("live")
+    expect(page.locator("#status")).to_have_text("✓ Healthy")
+
+
+def test_the_page_works_in_a_browser_without_group_by(show):
+    status_page = show(THREE)[1]
+    status_page.page.add_init_script("delete Map.groupBy")
+    status_page.open()
+    expect(status_page.page.locator("#members tbody tr")).to_have_count(3)
+
+
+def test_an_override_that_is_not_stored_has_a_visible_warning(show):
+    page = show(THREE)[1].page
+    page.set_viewport_size({"width": 390, "height": 600})
+    page.get_by_role("button", name="Override n3").click()
+    for label, text in (("Reason", "disk swap"), ("Your name", "ann"), ("Token", TOKEN)):
+        page.get_by_label(label).fill(text)
+    page.get_by_role("button", name="Set").click()
+    warning = page.locator("#not-stored")
+    expect(warning).to_contain_text("not stored")
+    expect(warning).to_be_in_viewport()
+    page.get_by_role("button", name="Dismiss").click()
+    expect(warning).to_be_hidden()
