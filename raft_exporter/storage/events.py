@@ -40,6 +40,21 @@ class EntryKind(StrEnum):
     OVERRIDE_EXPIRED = "override_expired"
 
 
+class LastState(Struct, frozen=True):
+    """The detected state of a member when the sidecar stopped, and for how many ``seconds`` it had lasted."""
+
+    peer: str
+    state: State
+    seconds: float
+
+
+class LastRun(Struct, frozen=True):
+    """The end of the sidecar's previous run: the last Unix time of which it has a record, and the members."""
+
+    until: float
+    members: tuple[LastState, ...]
+
+
 class Entry(Struct, frozen=True, omit_defaults=True):
     """One entry of the sidecar's event log, at the Unix time ``at``.
 
@@ -69,7 +84,10 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     leaderless_for: float | None = None
     """For a new leader: the seconds for which this node had no working leader before it."""
     replaced_by: str | None = None
-    """For a problem that has turned into another problem instead of being solved: the new health check."""
+    """For a problem that has turned into another problem instead of being solved: the new health check.
+
+    The value is ``override`` if an override has muted the problem, and its members still fail.
+    """
     blocks_writes: bool | None = None
     """For a problem that has begun: whether the sidecars agree that it blocks writes.
 
@@ -83,6 +101,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """For a member whose Raft address has changed: the new address. The event has the ``kind`` ``state``."""
     alerts: tuple[OpenedAlert, ...] = ()
     """For a problem that has ended: each alert that it got, oldest first."""
+    last_run: LastRun | None = None
+    """For the start of the sidecar: how its previous run ended, if the database has that."""
 
 
 class EventLog:

@@ -5,6 +5,7 @@ from typing import Final
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.health.checks import ending_word, past_summary
+from raft_exporter.health.problems.problem import OVERRIDE
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.cluster_view import ClusterView, QuorumView
 from raft_exporter.views.times import UNKNOWN, duration
@@ -55,6 +56,8 @@ def sentence(entry: Entry) -> str:
     if entry.kind is EntryKind.CHECK_CLEARED:
         lasted = "" if entry.before_for is None else f" after {duration(entry.before_for)}"
         summary = past_summary(entry.check or "", name or "") or entry.summary
+        if entry.replaced_by == OVERRIDE:
+            return f"muted by an override{lasted}: {entry.summary}"
         outcome = f"replaced by {entry.replaced_by}" if entry.replaced_by else ending_word(entry.check or "")
         return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:
@@ -87,9 +90,14 @@ def _change(entry: Entry, name: str | None) -> str:
 def _override_event(kind: EntryKind, override: Override, peer: str) -> str:
     author, state = override.author, override.state
     reason = f": {override.reason}" if override.reason else ""
+    period = duration(override.expires_at - override.set_at)
+    if override.until_online:
+        return {
+            EntryKind.OVERRIDE_CLEARED: f"{author} ended the maintenance of {peer}{reason}",
+            EntryKind.OVERRIDE_EXPIRED: f"the maintenance of {peer} expired (started by {author})",
+        }.get(kind, f"{author} started a maintenance of {peer} (at most {period}){reason}")
     if kind is EntryKind.OVERRIDE_CLEARED:
         return f"{author} cleared the override for {peer}{reason}"
     if kind is EntryKind.OVERRIDE_EXPIRED:
         return f"override {state} for {peer} expired (set by {author})"
-    period = duration(override.expires_at - override.set_at)
     return f"{author} set override {state} for {peer} ({period}){reason}"

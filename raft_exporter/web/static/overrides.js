@@ -1,15 +1,17 @@
 // The list of overrides, and the dialog that sets and clears them.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { glyph, nameOf, wholeDuration } from "./words.js";
+import { glyph, nameOf, overrideOf, wholeDuration } from "./words.js";
 
 const dialog = byId("change");
 const form = dialog.querySelector("form");
 const fields = form.elements;
+const notStored = byId("not-stored");
 let send = null;
 
 /** Not a state: "ignore" until the member was down and is online again. */
 const MAINTENANCE = "maintenance";
+const NOT_STORED = "Override changed, but not stored: a restart of this sidecar reverts it.";
 const EXPLAINED = {
   ignore: "ignore (show the detected state, no alerts)",
   [MAINTENANCE]: "maintenance (no alerts until it is back)",
@@ -28,13 +30,13 @@ export function setUpOverrides(hello) {
 
 /** Update the list of active overrides. */
 export function drawOverrides(view) {
-  const overridden = view.members.filter((member) => member.override ?? member.muted_by);
+  const overridden = view.members.filter(overrideOf);
   const items = overridden.length ? overridden : [null];
   updateChildren(byId("overrides"), items, (member) => member?.id ?? "", newItem, (item, member) => {
     if (!member) return;
-    const { state, author, reason, expires_in_seconds: seconds } = member.override ?? member.muted_by;
+    const { state, author, reason, expires_in_seconds: seconds, until_online: isMaintenance } = overrideOf(member);
     setText(item.firstElementChild,
-      `${member.name}: ${glyph(state)} ${state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
+      `${member.name}: ${glyph(state)} ${isMaintenance ? MAINTENANCE : state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
     item.lastElementChild.ariaLabel = `Clear the override for ${member.name}`;
     item.lastElementChild.onclick = () => change.clear(member.id);
   });
@@ -119,13 +121,17 @@ form.addEventListener("submit", async (event) => {
     dialog.close();
     // The "Clear" button disappears with the override: move the focus to its section.
     if (byId("only-set").hidden) byId("overrides-title").focus();
-    setText(byId("announcement"),
-      stored ? "Override changed." : "Override changed, but not stored: a restart of this sidecar reverts it.");
+    setText(byId("announcement"), stored ? "Override changed." : NOT_STORED);
+    setText(notStored.firstElementChild, stored ? "" : NOT_STORED);
+    notStored.hidden = stored;
     change.done();
   } catch (error) {
     setText(byId("change-error"), error instanceof TypeError ? "The sidecar is unreachable." : error.message);
   } finally {
     button.disabled = false;
   }
+});
+notStored.lastElementChild.addEventListener("click", () => {
+  notStored.hidden = true;
 });
 byId("change-cancel").addEventListener("click", () => dialog.close());
