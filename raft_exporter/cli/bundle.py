@@ -9,7 +9,8 @@ import click
 import msgspec
 from msgspec import Struct
 
-from raft_exporter.cli.bundle_file import DOCUMENTS, ERROR, EVENTS, MAX_FILE, write
+from raft_exporter.cli.bundle_file import DOCUMENTS, ERROR, EVENTS, HOST, MAX_FILE, write
+from raft_exporter.cli.diagnosis.for_bundle import host_facts
 from raft_exporter.cli.output import show
 from raft_exporter.cli.sidecar_options import with_client
 from raft_exporter.runtime.errors import ClientError, StoreError
@@ -31,6 +32,9 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
     The file has the state, all events, metrics, diagnostics and configuration of each sidecar, and its
     evidence of the last 15 minutes. It has addresses and names, but no passwords, tokens or keys. "report"
     and "rehearse --file" read it.
+
+    As root on a server, the command adds the facts that "doctor" finds on that host, for the last week:
+    exits, changed files, and known errors with their times and counts. It adds no line of the log.
     """
     now = time.time()
     path = path or Path(f"raft-exporter-{time.strftime('%Y%m%d-%H%M%S', time.localtime(now))}.tar.gz")
@@ -47,6 +51,8 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
     files = {}
     for member, each in clients.items():
         files[member], errors = _documents(each)
+        if each is client:
+            files[member] |= _of_host(client)
         if files[member]:
             show(f"{client.name_of(member)}: {sum(map(len, files[member].values()))} bytes")
         for text in errors:
@@ -55,6 +61,17 @@ def bundle(client: SidecarClient, path: Path | None) -> None:
             files[member][ERROR] = "".join(f"{text}\n" for text in errors).encode()
     write(path, files, now)
     show(str(path))
+
+
+def _of_host(client: SidecarClient) -> dict[str, bytes]:
+    """Return the file with the facts about this host, if the sidecar's server runs here."""
+    try:
+        found = host_facts(client)
+    except ClientError:  # the same request has failed for the sidecar's files, and is reported there
+        return {}
+    if found and found.log_since is None:
+        show("Can't read the server log in the journal. That needs root.", err=True)
+    return {HOST: msgspec.json.encode(found)} if found else {}
 
 
 def _documents(client: SidecarClient) -> tuple[dict[str, bytes], list[str]]:

@@ -34,6 +34,8 @@ DOCUMENTS: Final = {
     EVIDENCE: "/api/v1/evidence",
 }
 """The files of each sidecar, and the path of the request for each."""
+HOST: Final = "host.json"
+"""The facts about the host on which the command ran. Only the folder of that host's sidecar has the file."""
 ERROR: Final = "error.txt"
 """The file that says why a sidecar lacks some files."""
 INDEX: Final = "bundle.json"

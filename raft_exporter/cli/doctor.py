@@ -1,6 +1,5 @@
 """The command ``doctor``."""
 
-import socket
 import sys
 from collections.abc import Iterator, Sequence
 from functools import partial
@@ -12,11 +11,17 @@ from rich.styled import Styled
 from rich.table import Table
 
 from raft_exporter.cli.diagnosis import pod
-from raft_exporter.cli.diagnosis.context import from_files, from_sidecar
+from raft_exporter.cli.diagnosis.context import from_files, from_sidecar, is_local
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import LogFile
 from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
-from raft_exporter.cli.diagnosis.service import HostService, find_service, known_services, named_service
+from raft_exporter.cli.diagnosis.service import (
+    HostService,
+    find_service,
+    known_services,
+    monitored_service,
+    named_service,
+)
 from raft_exporter.cli.diagnosis.snapshots import snapshot_checks
 from raft_exporter.cli.host_sidecars import is_on_host
 from raft_exporter.cli.other_systems import other_systems
@@ -24,14 +29,14 @@ from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
-from raft_exporter.runtime.this_host import is_local_url, pod_namespace
+from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, Check, TroubledServer
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
     True: ("ok", "green"),
-    False: ("FAIL", "bold red"),
+    False: ("FAIL", "red"),
     None: ("-", "dim"),
 }
 _AFTER_LOSS: Final = (
@@ -59,6 +64,8 @@ def doctor(
 ) -> None:
     """Show what is wrong, what has changed, and what the server log says.
 
+    Up to three facts about this host stand below the problem, such as an exit or an error in the log.
+
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
     checks.
@@ -76,12 +83,12 @@ def doctor(
         show_sections(*_without_sidecar(sidecars, unit, log_file, no_log=no_log, is_brief=is_brief))
         raise
     server = checkup.server or checkup.troubled
-    is_here = server is not None and is_local_url(client.url) and server.host == socket.gethostname()
+    is_here = server is not None and is_local(client, server)
     context = from_sidecar(client, checkup.load, is_beside_server=is_here)
     diagnosis = Diagnosis(context, is_troubled=checkup.troubled is not None)
     elsewhere = _log_elsewhere(server, client, is_here=is_here) if server else []
     if server and not elsewhere:
-        service = _service(server, unit, client.system, checkup.checks)
+        service = monitored_service(server, unit, client.system, checkup.checks)
     else:
         service = named_service(server.command if server else "", unit)
     if log_file:
@@ -116,21 +123,6 @@ def _read(file: BinaryIO, services: Sequence[HostService], began: float) -> LogF
         return LogFile(file, str(getattr(file, "name", "<stdin>")), services, began)
     except (OSError, ValueError) as error:
         raise click.BadParameter(str(error), param_hint="--log-file") from error
-
-
-def _service(server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]) -> HostService:
-    """Return the systemd units and the process of the server that the sidecar monitors.
-
-    If the server has been down since the sidecar started, the sidecar does not know whether it is Vault,
-    Consul or another system. The function then guesses. It takes the only known server on this host, or else
-    the only one that does not listen on a port.
-    """
-    if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
-        found = known_services(system)
-        found = [each for each in found if not (each.process and each.process.listens)] or found
-        if len(found) == 1:
-            return found[0]
-    return find_service(server.command, unit)
 
 
 def _without_sidecar(
@@ -169,11 +161,13 @@ def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bo
 
 
 def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Section:
-    warning = [Styled(network, "bold yellow")] if network else []
+    # During a problem, only the problem and the facts about this host are bold.
+    style = "" if has_problem else "bold"
+    warning = [Styled(network, "yellow")] if network else []
     if failed := [each for each in checks if each.ok is False]:
-        return [Styled("Fix this:", "bold"), checks_table(failed), *warning]
+        return [Styled("Fix this:", style), checks_table(failed), *warning]
     text = "The sidecar itself works." if has_problem else "The sidecar works. No check fails."
-    return [Styled(text, "bold"), *warning]
+    return [Styled(text, style), *warning]
 
 
 def _summary(checks: Sequence[Check]) -> Section:
@@ -198,7 +192,7 @@ def _other_checks(checks: Sequence[Check]) -> Iterator[Section]:
     notes = [each for each in checks if each.ok is None and not each.hint and each.text != NOT_USED]
     for title, section in (("Optional:", optional), ("Other checks:", passed + notes)):
         if section:
-            yield [Styled(title, "bold"), checks_table(section)]
+            yield [title, checks_table(section)]
 
 
 def checks_table(checks: Sequence[Check]) -> Table:

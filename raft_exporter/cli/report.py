@@ -9,13 +9,14 @@ import click
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, INDEX, WRITES, Index, read
+from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, HOST, INDEX, WRITES, Index, read
 from raft_exporter.cli.duration import Duration
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
 from raft_exporter.views.api_responses import Event, Events, WritePeriods
 from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.host_facts import HostFacts
 from raft_exporter.views.times import local_time
 
 
@@ -26,6 +27,7 @@ class _Sidecar:
     name: str
     events: tuple[Event, ...] | None = None
     view: ClusterView | None = None
+    host: HostFacts | None = None
     writes: WritePeriods = field(default_factory=lambda: WritePeriods(()))
 
 
@@ -53,8 +55,16 @@ def report(file: Path, seconds: float, *, all_events: bool) -> None:
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
         writes = [period for sidecar in bundle.sidecars for period in sidecar.writes.periods]
         measured = [period for sidecar in bundle.sidecars for period in sidecar.writes.measured]
+        hosts = {each.name: each.host for each in bundle.sidecars}
         text = incident.report(
-            events, health, until - seconds, until, writes, measured=measured, all_events=all_events
+            events,
+            health,
+            until - seconds,
+            until,
+            writes,
+            measured=measured,
+            hosts=hosts,
+            all_events=all_events,
         )
         if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
@@ -68,7 +78,7 @@ def _load(file: Path) -> _Bundle:
     found: dict[PurePosixPath, _Sidecar] = {}
     member_names: dict[str, str] = {}
     index, changed_at, fault = None, 0.0, None
-    for each in read(file, {CLUSTER, EVENTS, ERROR, INDEX, WRITES}):
+    for each in read(file, {CLUSTER, EVENTS, ERROR, HOST, INDEX, WRITES}):
         try:
             if each.path.name == INDEX:
                 index = each.decoded(Index, file)
@@ -82,6 +92,8 @@ def _load(file: Path) -> _Bundle:
                 changed_at = max(changed_at, each.changed_at)
             elif each.path.name == WRITES:
                 sidecar.writes = each.decoded(WritePeriods, file)
+            elif each.path.name == HOST:
+                sidecar.host = each.decoded(HostFacts, file)
             elif each.path.name == CLUSTER:
                 view = each.decoded(ClusterView, file)
                 member_names |= {

@@ -13,6 +13,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks import CHECKS, importance, past_summary
 from raft_exporter.health.checks.check import Severity
@@ -37,12 +38,13 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import CheckView, HealthView
 from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
+from raft_exporter.views.host_facts import JUST_BEFORE, HostFacts, strongest
 from raft_exporter.views.outages import ReportedOutage, outages
 from raft_exporter.views.partitions import without_majority
 from raft_exporter.views.periods import Period, active, merged, overlapping, pause_at
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.timeline import SAME, Moment, changes, timeline
-from raft_exporter.views.times import duration, local_time
+from raft_exporter.views.times import duration, local_time, short_time
 
 _CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
 
@@ -75,13 +77,15 @@ def report(
     writes: Sequence[WritePeriod] = (),
     *,
     measured: Sequence[WritePeriod] = (),
+    hosts: Mapping[str, HostFacts | None] | None = None,
     all_events: bool = False,
 ) -> str:
     """Return the report as Markdown: what happened between two Unix times, and what is wrong at the end.
 
     ``events`` is the event log of each sidecar, by the name of its member. ``writes`` and ``measured`` are
     the write periods of all sidecars, and ``health`` is what each one reported at the end. With
-    ``all_events``, the timeline lists every event. The report shows local times.
+    ``all_events``, the timeline lists every event. The report shows local times. ``hosts`` has the facts
+    about the host of each member, or None where the bundle lacks them.
     """
     moments = timeline(events, since)
     if not (moments or writes):
@@ -115,12 +119,14 @@ def report(
     else:
         rows = (*changes(moments), *conclusions, *_restarts(events, pauses))
         history = _table(("time", "event"), _short_timeline(rows))
+    reported = outages(found, alerts)
     paragraphs = (
         "# Incident report",
         f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
-        _impact(outages(found, alerts), recent, until, has_history=bool(writes)),
+        _impact(reported, recent, hosts or {}, until, has_history=bool(writes)),
+        *_other_faults(alerts, reported[:_LONGEST], hosts or {}, until),
         *_what_to_do(checks),
         "## Timeline",
         history,
@@ -179,15 +185,22 @@ def _dated(period: Period, pauses: Sequence[Span]) -> Period:
 
 
 def _impact(
-    found: Sequence[ReportedOutage], problems: Sequence[Period], until: float, *, has_history: bool
+    found: Sequence[ReportedOutage],
+    problems: Sequence[Period],
+    hosts: Mapping[str, HostFacts | None],
+    until: float,
+    *,
+    has_history: bool,
 ) -> str:
     """Return the duration, the cause and the pages of the longest outages, as a list."""
     lines = []
     for outage in found[:_LONGEST]:
         start, end = outage.span
-        causes = [each for each in problems if each.raised.check in _SERIOUS and _overlaps(each, start, end)]
+        causes = _possible_causes(problems, start, end)
         lines.append(f"- {outage.sentence(until)}")
-        lines += [f"  - Cause: {escaped(_cause(causes))}"] if causes else []
+        if causes or outage.pages or _has_facts(hosts, start, end):
+            lines.append(f"  - Cause: {escaped(_cause(causes)) if causes else 'The sidecars saw none.'}")
+            lines += _of_hosts(hosts, start, end)
         lines += [
             f"  - Due to page after {duration(max(page.at - start, 0.0))}: {page.check.alert}."
             for page in outage.pages
@@ -203,8 +216,62 @@ def _impact(
     return "\n".join(lines) or "The sidecars have no evidence about the writes."
 
 
-def _overlaps(period: Period, start: float, end: float) -> bool:
-    return period.began <= end and start <= period.span[1]
+def _other_faults(
+    alerts: Sequence[DueAlert],
+    described: Sequence[ReportedOutage],
+    hosts: Mapping[str, HostFacts | None],
+    until: float,
+) -> Iterator[str]:
+    """Yield a list of the alerts that began apart from the ``described`` outages, and that have facts."""
+    spans = [each.span for each in described]
+    lines = []
+    for alert in sorted(alerts, key=lambda each: (not each.pages, -each.at)):
+        first = alert.problems[0]
+        is_described = any(start - SAME <= first.began <= end + SAME for start, end in spans)
+        if alert.check is TEST_ALERT or is_described or not _has_facts(hosts, first.began, alert.end):
+            continue
+        spans.append((first.began, alert.end))
+        lasted = _lasted(first.began, alert.end, until)
+        lines.append(f"- The problem of {alert.check.alert} began at {local_time(first.began)} ({lasted}).")
+        lines.append(f"  - Cause: {escaped(_summary(first, until))}")
+        lines += _of_hosts(hosts, first.began, alert.end)
+        if len(spans) == len(described) + _LONGEST:
+            break
+    if lines:
+        yield "\n".join(["Other problems:", "", *lines])
+
+
+def _has_facts(hosts: Mapping[str, HostFacts | None], start: float, end: float) -> bool:
+    return any(host and strongest(host.facts, start, end) for host in hosts.values())
+
+
+def _of_hosts(hosts: Mapping[str, HostFacts | None], start: float, end: float) -> list[str]:
+    """Return the items below "Cause": the facts about each host, and the hosts for which they are missing."""
+    lines = []
+    for name, host in sorted((name, host) for name, host in hosts.items() if host):
+        facts = strongest(host.facts, start, end)
+        lines += [f"On {name}, at {short_time(each.first)}: {each.words}" for each in facts]
+        if host.log_since is None or host.log_since > start:
+            lines.append(f"On {name}, bundle could not read the server log of that time.")
+        elif not facts:
+            lines.append(f"On {name}, bundle found no exit, known error or change.")
+    if lacking := sorted(name for name, host in hosts.items() if host is None):
+        lines.append(
+            f"The bundle has no facts about {listed(lacking)}. For those of a host, run raft-exporter bundle "
+            "there as root."
+        )
+    return [f"    - {escaped(line)}" for line in lines]
+
+
+def _possible_causes(problems: Sequence[Period], start: float, end: float) -> list[Period]:
+    """Return the serious problems during an outage, without those that were open long before it.
+
+    It is enough that one sidecar had a problem long before, because another one may have started later.
+    """
+    during = [each for each in problems if each.began <= end and start <= each.span[1]]
+    old = {(each.raised.check, each.raised.peer) for each in during if each.began < start - JUST_BEFORE}
+    serious = (each for each in during if each.raised.check in _SERIOUS)
+    return [each for each in serious if (each.raised.check, each.raised.peer) not in old]
 
 
 def _cause(problems: Sequence[Period]) -> str:

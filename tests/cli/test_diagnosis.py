@@ -14,20 +14,24 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 from types import SimpleNamespace
 
+import msgspec
 import pytest
 import requests
 from msgspec.structs import replace
 
+from raft_exporter.cli import bundle_file
 from raft_exporter.cli.diagnosis import host, host_state, log_file, programs, restarts, service
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Check, Event, Events
 from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.host_facts import HostFacts
 from tests.cli import commands
 from tests.cli.commands import API, answer, run
 from tests.cli.diagnosis.logs import RECOVERY, SEALED
 from tests.cluster.story import examples
-from tests.web.fake_sidecar import offline_check
+from tests.web.fake_sidecar import cluster, member, offline_check
 
 UNITS = """\
 ExecStart={ path=/usr/bin/vault ; argv[]=/usr/bin/vault agent -config=/etc/agent.hcl ; ignore_errors=no }
@@ -64,6 +68,7 @@ WORDS = [
 JOURNALCTL = """#!/bin/sh
 case "$*" in
   _PID=1*) /bin/cat "$0.unit" ;;
+  *--grep=.\\ *|*--grep=clearing*) /bin/cat "$0.out" ;;
   *--grep*) ;;
   *) echo "$@" >"$0.arguments"; /bin/cat "$0.out" ;;
 esac
@@ -222,7 +227,9 @@ def test_in_a_pod_it_prints_the_command(doctor, monkeypatch):
 
 
 def changes_in(lines):
-    return [found[1] for line in lines if (found := re.fullmatch(r"  [-\d]+ [:\d]+  (.*)", line))]
+    """Return the facts and the changes that have a time, without the time of their last repetition."""
+    dated = (re.fullmatch(r"  [-\d]+ [:\d]+  (.*)", line) for line in lines)
+    return [re.sub(r", last at [-\d :]+", "", found[1]) for found in dated if found]
 
 
 @pytest.mark.parametrize("words", [[], ["--all"]])
@@ -256,7 +263,7 @@ def test_a_healthy_terminal_gets_the_log_only_on_request(doctor, tmp_path, optio
 )
 def test_an_automatic_restart_hides_neither_the_exit_nor_the_log(doctor, end, text):
     lines = doctor("cause", of_unit=[end, STARTED] * 3, works=True)
-    assert changes_in(lines) == ["the server started (3 times)", f"{text} (3 times)"]
+    assert changes_in(lines) == [f"{text} (3 times)", "the server started (3 times)"]
     assert log_in(lines) == ["cause"]
 
 
@@ -436,7 +443,7 @@ def test_an_incident_fits_on_one_screen_with_its_cause_and_each_failing_check(do
     health = HealthView("warning", (offline_check("n3"),), effect="needs_attention")
     lines = doctor(*NOISE, cause, *NOISE[:8], checks=[*PASSING, *failing, *OPTIONAL], health=health)
     assert (30 < len(lines) < 40, max(map(len, lines)) <= 120) == (True, True)
-    assert (lines[0], lines[2].strip()) == ("! Needs attention", "Start the node.")
+    assert (lines[0], lines[4:6]) == ("! Needs attention", ["First step:", "  Start the node."])
     assert "".join(lines).count("FAIL") == 5
     assert any(re.fullmatch(r"    \.\.\..*: read-only file system", line) for line in lines)
 
@@ -469,10 +476,12 @@ def test_without_the_log_no_change_comes_from_it(doctor):
 @pytest.mark.usefixtures("terminal")
 def test_a_short_screen_drops_the_oldest_changes_before_a_line_with_the_cause(doctor):
     history = [STOPPING, {"MESSAGE_ID": restarts._UNIT_STARTING}, {"MESSAGE_ID": restarts._UNIT_SUCCEEDED}]
-    facts = {"of_unit": [*history, EXIT, STARTED], "health": outage(120.0)}
+    exits = [EXIT | {"EXIT_STATUS": str(code)} for code in range(1, 5)]
+    facts = {"of_unit": [*history, *exits, STARTED], "health": outage(120.0)}
     roomy, short = (doctor(*RECOVERY, *SEALED[4:], checks=failing(count), **facts) for count in (1, 12))
-    assert len(changes_in(roomy)) == 5
-    assert changes_in(short) == [*changes_in(roomy)[:2], "the server was recovered with peers.json"]
+    assert len(changes_in(roomy)) == 8
+    assert "the server was recovered with peers.json" in changes_in(roomy)[:3]
+    assert changes_in(short) == changes_in(roomy)[:6]
     assert "Voter wrong" in "".join(short)
 
 
@@ -601,10 +610,95 @@ def test_the_log_shows_a_server_that_its_own_configuration_lacks(doctor, later, 
 @pytest.mark.parametrize("works", [False, True])
 def test_the_process_is_measured_only_during_a_problem(doctor, monkeypatch, works):
     monkeypatch.setattr("raft_exporter.cli.diagnosis.evidence.process_lines", lambda *_, **__: ["A figure."])
-    assert ("A figure." in doctor("[INFO] fine", works=works)) is not works
+    assert ("  now             A figure." in doctor("[INFO] fine", works=works)) is not works
 
 
 def test_in_a_pod_it_says_what_it_can_not_see(doctor, monkeypatch):
     for module in ("doctor", "diagnosis.context"):
         monkeypatch.setattr(f"raft_exporter.cli.{module}.pod_namespace", lambda: "vault")
     assert any("container_cpu_cfs_throttled_periods_total" in line for line in doctor())
+
+
+AUDIT = f"{TIME} [ERROR] core: failed to audit request: write /secret/audit.log: no space left on device"
+
+
+def blocked():
+    """Return the health while the leader serves no request, and the write probes fail."""
+    page = replace(offline_check("n1"), check="leader_unresponsive", severity="critical", since_seconds=120.0)
+    slow = replace(offline_check("n1"), check="commit_slow", since_seconds=400.0)
+    return HealthView("critical", (page, slow), writes=False, failed_writes=FailedWrites("most servers", 120))
+
+
+@pytest.mark.usefixtures("terminal")
+def test_the_errors_of_a_full_audit_volume_stand_directly_below_the_problem(doctor):
+    lines = doctor(*[AUDIT] * 3, *NOISE, health=blocked(), checks=failing(5))
+    problem = next(number for number, line in enumerate(lines) if line.startswith("critical: "))
+    assert (problem <= 1, lines[problem + 1], lines[problem + 4]) == (
+        True,
+        "Found on this host:",
+        "First step:",
+    )
+    assert changes_in(lines) == [
+        'the server log has "no space left on device" (at least 3 times)',
+        'the server log has "failed to audit" (at least 3 times)',
+    ]
+    assert len(lines) < 40
+
+
+def test_an_outage_stands_once(doctor):
+    assert not re.search("measured|commit_slow", "".join(doctor(health=blocked())))
+    without_page = replace(blocked(), checks=blocked().checks[1:])
+    assert len(re.findall("measured|commit_slow", "".join(doctor(health=without_page)))) == 2
+
+
+def test_only_the_problem_and_the_facts_are_bold(doctor, monkeypatch, tmp_path):
+    (folder := tmp_path / "proc/pressure").mkdir(parents=True)
+    (folder / "cpu").write_text("some avg10=90.00 avg60=99.00 avg300=3.00 total=1\n")
+    for name, value in {"FORCE_COLOR": "1", "TERM": "xterm", "COLUMNS": "200"}.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.delenv("NO_COLOR", raising=False)
+    lines = doctor(AUDIT, health=blocked(), checks=failing(1), of_unit=[STARTED])
+    bold = [line for line in lines if re.search(r"\x1b\[1[;m]", line)]
+    assert [re.search("critical|no space|to audit|$", line)[0] for line in bold] == [
+        "critical",
+        "no space",
+        "to audit",
+    ]
+    assert "for a CPU 99 %" in "".join(lines)
+
+
+@examples(
+    "message, words",
+    {
+        "--no-log": (AUDIT, ["--no-log"]),
+        "a client's bad token": ("[ERROR] http: request failed: error=Permission denied", []),
+        "an entry of the audit log": ('{"type":"response","request":{},"error":"permission denied"}', []),
+        "a fault of another host": ("[ERROR] raft: failed to heartbeat: connection refused", []),
+    },
+)
+def test_a_line_gives_no_fact(doctor, message, words):
+    assert "Found on this host:" not in doctor(message, health=blocked(), words=words)
+
+
+@pytest.mark.parametrize("is_here", [True, False])
+def test_a_bundle_has_the_facts_of_its_host_and_no_line_of_the_log(doctor, requests_mock, tmp_path, is_here):
+    skipped = STARTED | {"MESSAGE": "Vault was skipped because of a check (ConditionPathExists=/secret)."}
+    server = {} if is_here else {"host": "other"}
+    doctor(AUDIT, AUDIT, "panic: secret", of_unit=[EXIT, skipped], health=blocked(), **server)
+    answer(requests_mock, "cluster", cluster(member("n1")))
+    for name in ("writes", "configuration", "evidence"):
+        requests_mock.get(f"{API}/{name}", status_code=404)
+    requests_mock.get("/sd", status_code=404)
+    path = tmp_path / "bundle.tar.gz"
+    assert commands.run("bundle", "--to", path, PATH=str(tmp_path)).exit_code == 0
+    assert b"secret" not in gzip.decompress(path.read_bytes())
+    files = bundle_file.read(path, {bundle_file.HOST})
+    hosts = [msgspec.json.decode(each.content, type=HostFacts) for each in files]
+    expected = {
+        ("the server exited with code 1", 1),
+        (restarts.SKIPPED, 1),
+        ("the server crashed", 1),
+        ("no space left on device", 2),
+        ("failed to audit", 2),
+    }
+    assert [{(fact.text, fact.count) for fact in each.facts} for each in hosts] == [expected] * is_here

@@ -8,11 +8,12 @@ import pytest
 
 from lab.machines import booted
 from lab.waiting import require
-from lab.walkthrough import INSTALL, SETUP, clusters_on
+from lab.walkthrough import INSTALL, SETUP, clusters_on, set_up
 
 pytestmark = [pytest.mark.lab, pytest.mark.usefixtures("namespaces")]
 
 ROWS, COLUMNS = 40, 160
+AUDIT = "/var/log/vault"
 
 
 def first_screen(host, *wanted):
@@ -113,3 +114,33 @@ def test_the_first_screen_shows_the_cause(tmp_path):
         first_screen(host, "The sidecar does not answer", moved, "OOM kill", "rafft")
         result = host.sh("raft-exporter doctor --no-log")
         assert (result.returncode, re.findall("rafft|SIGSEGV|exited", result.stdout)) == (1, [])
+
+
+def fill_audit_volume(machines, cluster):
+    """Give each server an audit volume as its only audit device, and fill the leader's. Return that host."""
+    for machine in machines:
+        machine.run(f"mkdir -p {AUDIT}; mount -t tmpfs -o size=8M audit {AUDIT}")
+    leader = cluster.leader()
+    leader.call(
+        "PUT", "/v1/sys/audit/volume", {"type": "file", "options": {"file_path": f"{AUDIT}/audit.log"}}
+    )
+    leader.call("DELETE", "/v1/sys/audit/main")
+    (host,) = (each for each in machines if each.name == leader.name)
+    assert host.run(f"findmnt --noheadings --output SOURCE --mountpoint {AUDIT}").strip() == "audit"
+    host.sh(f"head --bytes 9M /dev/zero > {AUDIT}/other")
+    return host
+
+
+def test_a_full_audit_volume_leads_the_screen_and_stays_in_the_report(tmp_path):
+    with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault") as (cluster,):
+        set_up(*machines)
+        host = fill_audit_volume(machines, cluster)
+        screen = first_screen(host, "critical: Writes are blocked")
+        assert 'the server log has "no space left on device"' in "".join(screen.splitlines()[:10]), screen
+
+        host.run("raft-exporter bundle --to incident.tar.gz")
+        report = host.run("raft-exporter report incident.tar.gz")
+        assert re.search(rf'- Cause: .*\n +- On {host.name}, at .*"no space left on device"', report), report
+        others = " and ".join(each.name for each in machines if each is not host)
+        assert f"The bundle has no facts about {others}." in report
+        assert f"{AUDIT}/audit.log" not in host.run("zcat incident.tar.gz | tr -d -c '[:print:]'")

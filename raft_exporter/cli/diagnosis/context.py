@@ -18,9 +18,9 @@ from raft_exporter.cluster.addresses import host_of
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.status import UNKNOWN
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
-from raft_exporter.runtime.this_host import pod_namespace
+from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.storage import database
-from raft_exporter.views.api_responses import Event, WriteLoad
+from raft_exporter.views.api_responses import Event, TroubledServer, WriteLoad
 from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
 from raft_exporter.views.recovery import data_losses
 from raft_exporter.web.client import SidecarClient
@@ -66,6 +66,11 @@ class ClusterContext(NamedTuple):
     def has_lost_data(self) -> bool:
         """Whether this sidecar, or the one that ``doctor`` has asked in its place, reports lost data."""
         return any(map(data_losses, self.healths))
+
+
+def is_local(client: SidecarClient, server: TroubledServer) -> bool:
+    """Return whether the server of this sidecar runs on the same host as the command."""
+    return is_local_url(client.url) and server.host == socket.gethostname()
 
 
 def from_sidecar(

@@ -3,12 +3,14 @@
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from math import inf
 from typing import Final
 
 from rich.console import RenderableType
 
 from raft_exporter.cli.diagnosis import disk_use, host_state, sections
 from raft_exporter.cli.diagnosis.context import ClusterContext
+from raft_exporter.cli.diagnosis.facts import facts_of, facts_section
 from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
@@ -19,6 +21,7 @@ from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.views.changes import HOUR, Change, cluster_changes, latest, past_problems
+from raft_exporter.views.host_facts import Fact, FactKind, strongest
 from raft_exporter.views.terminal.problems import Paragraph
 
 _CHANGES: Final = 8, 5
@@ -39,10 +42,11 @@ _UNLISTED: Final = (
 class Diagnosis:
     """The evidence that ``doctor`` shows, from one hour before the earliest recent problem until now.
 
-    ``is_troubled`` is whether the server on this host has a problem.
+    ``is_troubled`` is whether the server on this host has a problem. The Unix time ``since`` extends the
+    evidence further into the past.
     """
 
-    def __init__(self, context: ClusterContext, *, is_troubled: bool) -> None:
+    def __init__(self, context: ClusterContext, *, is_troubled: bool, since: float = inf) -> None:
         self._context, self._now = context, time.time()
         health = context.health
         listed = (
@@ -53,7 +57,7 @@ class Diagnosis:
         starts = [self._now - each.since_seconds for each in present]
         critical = [self._now - each.since_seconds for each in present if each.severity == Severity.CRITICAL]
         of_past = [each.at - (each.before_for or 0.0) for each in past]
-        self._since = min([*starts, *of_past], default=self._now) - HOUR
+        self._since = min(min([*starts, *of_past], default=self._now) - HOUR, since)
         # A ticket that has been open for a week must not hide the start of today's outage.
         self.times = ProblemTimes(self._since, began=min(critical or starts or of_past[:1], default=0.0))
         self._is_unwell = bool(is_troubled or present or health.unknown)
@@ -64,6 +68,7 @@ class Diagnosis:
         self._disk_use: list[str] = []
         self._pressure: list[str] = []
         self._of_process: list[str] = []
+        self._of_pod: list[str] = []
         self._unread = ["the event log"] if context.events is None else []
         self.service = HostService("")
         self.log: ServerLog | None = None
@@ -95,7 +100,7 @@ class Diagnosis:
 
     def read_pod(self) -> None:
         """Measure the data disk, which is all that a sidecar's container can see of the server."""
-        self._of_process = [*self._look_at_process(), *[IN_A_POD] * self._is_unwell]
+        self._of_process, self._of_pod = self._look_at_process(), [IN_A_POD] * self._is_unwell
 
     def _look_at_process(self) -> list[str]:
         if not self._is_unwell:
@@ -123,23 +128,44 @@ class Diagnosis:
 
     def answer(self, system: str, *, is_brief: bool) -> list[RenderableType]:
         """Return the first part of the output: the problems, and what is unusual about this host."""
+        strong = self._strongest()
+        texts = {each.text for each in strong}
+        load = [self._context.load] if self._context.load and not self._is_starting else []
+        states = (text for text in self._states() if text not in texts)
+        notes = (*states, *self._disk_use, *self._of_pod, *load, *self._pressure)
+        problems = sections.answer(self._context, system, self._now, facts_section(strong), is_brief=is_brief)
+        return [*problems, *map(Paragraph, notes)]
+
+    def facts(self) -> list[Fact]:
+        """Return all facts about this host."""
+        return [
+            *facts_of([*self._host_changes()], self._now),
+            *(Fact(FactKind.STATE, text, self._now, self._now) for text in self._states()),
+            *(self.log.excerpt.phrases if self.log and not self.log.is_mixed else ()),
+        ]
+
+    def _strongest(self) -> list[Fact]:
+        """Return the facts that stand below the problem. If its start is unknown, the last hour counts."""
+        began = self.times.began or self._since
+        return strongest(self.facts(), began, inf) if self.has_problem else []
+
+    def _states(self) -> list[str]:
+        """Return what is wrong with the server's process and its disk at present."""
         process = sections.process_state(self.service.process, self._now) if self._is_unwell else ()
         is_unlisted = self.log and self.log.excerpt.is_unlisted and self._is_unwell
         unlisted = [_UNLISTED] if is_unlisted and not self._context.health.has_leader else []
-        load = [self._context.load] if self._context.load and not self._is_starting else []
-        unusual = (*unlisted, *self._disk_faults, *self._disk_use, *self._of_process, *load, *self._pressure)
-        state = (Paragraph(text, "bold") for text in unusual)
-        return [*sections.answer(self._context, system, self._now, is_brief=is_brief), *process, *state]
+        return [*process, *unlisted, *self._disk_faults, *self._of_process]
 
     def changes(self, fits: Fits | None) -> list[RenderableType]:
-        """Return the second part of the output: what has changed.
+        """Return the second part of the output: what has changed, besides the facts in the first part.
 
         ``fits`` tests whether this part and the log fit on the screen, and is None without such a limit. Old
         changes are dropped until the lines of the log that can show the cause have room.
         """
         brief = _CHANGES_ON_SCREEN if self.has_problem else _CHANGES_IF_WELL
         of_host, of_cluster = brief if fits else _CHANGES
-        changes = latest(self._host_changes(), of_host)
+        shown = {each.text for each in self._strongest()}
+        changes = latest((each for each in self._host_changes() if each.text not in shown), of_host)
         changes += latest(cluster_changes(self._context.events or (), self._since), of_cluster)
         unread = self._unread if self.has_problem else ()
         changes.sort(key=lambda each: each.weight)

@@ -25,6 +25,9 @@ from raft_exporter.health.inputs.sidecar_status import FULL_BELOW
 from raft_exporter.runtime.this_host import booted_at
 from raft_exporter.views.changes import NOW, Change
 
+EDITED: Final = " changed"
+"""Follows the name of a file that was modified."""
+
 _CONFIGURATION: Final = re.compile(r"\0--?config(?:-file|-dir)?[=\0]([^\0]+)")
 _MAX_FILES: Final = 1000
 _DAY: Final = 86_400.0
@@ -99,7 +102,7 @@ class HostChanges:
                     # Use the ctime, because a file from a package keeps the mtime of its build. The ctime
                     # also changes with the owner and the mode.
                     if file.is_file() and (at := file.stat().st_ctime) >= since:
-                        yield Change(at, f"{file} changed")
+                        yield Change(at, f"{file}{EDITED}")
             except OSError:
                 self.unread.append("the server's files")
 

@@ -11,9 +11,11 @@ from typing import Final
 from raft_exporter.cli.diagnosis.crashes import CRASH, is_stack
 from raft_exporter.cli.diagnosis.journal import entries, query
 from raft_exporter.cli.diagnosis.log_formats import Line, parsed
-from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, ProblemTimes, ServerLog, excerpt_of
+from raft_exporter.cli.diagnosis.log_lines import MAX_LINES, OF_SIDECAR, ProblemTimes, ServerLog, excerpt_of
 from raft_exporter.cli.diagnosis.milestones import MILESTONE_WORDS, NEAR
+from raft_exporter.cli.diagnosis.phrases import PHRASES, phrases_in
 from raft_exporter.cli.diagnosis.programs import TIMEOUT
+from raft_exporter.views.host_facts import Fact
 
 _AROUND: Final = 5000
 """How many lines of the journal are read before a server's crash, and how many after it.
@@ -36,6 +38,8 @@ _LAST_CHANCE: Final = 1.0
 
 All queries share one timeout, and the search for the crash may already have used it up.
 """
+_SEARCH: Final = 30.0
+"""The timeout, in seconds, for the search of the whole log."""
 
 
 def journal_log(selection: Sequence[str], times: ProblemTimes) -> ServerLog:
@@ -56,6 +60,24 @@ def journal_log(selection: Sequence[str], times: ProblemTimes) -> ServerLog:
         earlier = [line for line in dict.fromkeys(earlier) if line.at <= lines[0].at and line != lines[0]]
         lines = [*sorted(earlier, key=lambda line: line.at), *lines]
     return ServerLog(shlex.join(["journalctl", *selection]), excerpt_of(lines, times), journal.timed_out)
+
+
+def search_phrases(selection: Sequence[str], since: float) -> tuple[list[Fact], float | None]:
+    """Return the phrases in the log after a Unix time, and the time from which the search is complete.
+
+    That time is None if the log can't be read. The search goes backwards, so a timeout loses only old lines.
+    """
+    # The option --grep tests that this journalctl was built with it.
+    oldest = next(entries(query(*selection, "--grep=.")), None)
+    if oldest is None:
+        return [], None
+    pattern = "|".join(map(re.escape, PHRASES))
+    output = query(*selection, f"--grep={pattern}", "--reverse", f"--since=@{since:.0f}", timeout=_SEARCH)
+    lines = (parsed(each.text, each.at) for each in entries(output) if each.pid != "1")
+    facts = phrases_in(line for line in lines if not OF_SIDECAR.search(line.text))
+    if output.timed_out:
+        return facts, min((each.first for each in facts), default=None)
+    return facts, max(since, oldest.at)
 
 
 class _Journal:

@@ -9,7 +9,9 @@ from typing import Final, NamedTuple
 from raft_exporter.cli.diagnosis.crashes import CRASH, first_function, is_stack
 from raft_exporter.cli.diagnosis.log_formats import TIME, Line, shortened
 from raft_exporter.cli.diagnosis.milestones import before_seal, log_changes, recovered_members
+from raft_exporter.cli.diagnosis.phrases import phrases_in
 from raft_exporter.views.changes import Change
+from raft_exporter.views.host_facts import Fact
 
 MAX_LINES: Final = 20_000
 """How many lines are read at the end of a log. The lines around a few earlier moments are added to them."""
@@ -38,7 +40,7 @@ hclog prints a value with line breaks on such lines, and also each field that fo
 """
 _ERROR: Final = re.compile(r"\[(ERROR|ERR|FATAL)\]|\blevel=(error|fatal)", re.IGNORECASE)
 _WARNING: Final = re.compile(r"\[WARN(ING)?\]|\blevel=warn", re.IGNORECASE)
-_OF_SIDECAR: Final = re.compile(
+OF_SIDECAR: Final = re.compile(
     r'(url|path)="?/v1/(agent/(self|metrics|members)|status/(leader|peers)|acl/token/self|regions|metrics'
     r"|operator/(raft/configuration|autopilot/health)|(kv|var)/raft-exporter/)"
     r"|on-TLS connection attempted|cannot read header byte"
@@ -111,6 +113,7 @@ class Excerpt(NamedTuple):
     """The last lines in which systemd and the kernel report a recent failure of the server."""
     changes: Sequence[Change] = ()
     """The restores and recoveries that the log reports."""
+    phrases: Sequence[Fact] = ()
     is_unlisted: bool = False
     """Whether the server has found that its own Raft configuration lacks it, and has kept its role since."""
 
@@ -144,7 +147,7 @@ def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line]
     of_sidecar: list[Line] = []
     for line in _joined(log):
         if line.text and not is_stack(line.text):
-            (of_sidecar if _OF_SIDECAR.search(line.text) else lines).append(line)
+            (of_sidecar if OF_SIDECAR.search(line.text) else lines).append(line)
     written_at = max((each[-1].at for each in (lines, of_sidecar) if each), default=0.0)
     of_sidecar = [line for line in of_sidecar if line.at >= written_at - _RECENT]
     end = max((number for number, line in enumerate(lines) if CRASH.match(line.text)), default=-1)
@@ -175,6 +178,7 @@ def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line]
         recovered_members=recovered_members(lines, since),
         of_host=_different(failures, _OF_HOST),
         changes=[*log_changes(lines)],
+        phrases=phrases_in(lines),
         is_unlisted=_UNLISTED
         in next((each.text for each in reversed(lines) if _ELECTION.search(each.text)), ""),
     )

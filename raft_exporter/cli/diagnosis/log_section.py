@@ -7,7 +7,6 @@ from math import inf
 from typing import Final, NamedTuple
 
 from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
-from rich.styled import Styled
 from rich.text import Text
 
 from raft_exporter.cli.diagnosis.log_formats import TIME, Line
@@ -103,14 +102,14 @@ def essential_lines(log: ServerLog, times: ProblemTimes) -> list[RenderableType]
 
 def _head(log: ServerLog, *, has_problem: bool) -> Iterator[RenderableType]:
     written = f", last written at {short_time(log.excerpt.written_at)}" if log.excerpt.written_at else ""
-    yield Styled(f"The end of the server log ({log.source}){written}.", "bold")
+    yield f"The end of the server log ({log.source}){written}."
     if not has_problem:
         yield "Even a healthy server logs some errors."
     if log.is_mixed:
         yield "It does not show which program is the server, so these lines can be from other programs."
     if log.timed_out:
         yield "Reading it timed out, so lines or a crash can be missing."
-    yield Styled("It can contain secrets. To share this output, add --no-log.", "bold")
+    yield "It can contain secrets. To share this output, add --no-log."
 
 
 def _entries(log: ServerLog, times: ProblemTimes) -> Iterator[_Entry]:

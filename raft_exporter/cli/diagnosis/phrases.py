@@ -1,6 +1,10 @@
 """The fixed list of phrases that ``doctor`` and ``bundle`` look for in a server log."""
 
+from collections.abc import Iterable
 from typing import Final
+
+from raft_exporter.cli.diagnosis.log_formats import Line
+from raft_exporter.views.host_facts import JUST_BEFORE, Fact, FactKind
 
 PHRASES: Final = (
     # hashicorp/raft and BoltDB: the data is replaced or damaged.
@@ -36,3 +40,24 @@ PHRASES: Final = (
 The list leaves out what each server logs when another one fails, such as "connection refused", "no route to
 host" and "i/o timeout". Those would point to the wrong host.
 """
+
+
+def phrases_in(lines: Iterable[Line]) -> list[Fact]:
+    """Return a fact for each series of lines with a phrase. A pause of five minutes ends a series.
+
+    The search respects the case: Consul and Nomad log "Permission denied" for a client's bad token.
+    """
+    times: dict[str, list[float]] = {phrase: [] for phrase in PHRASES}
+    for line in lines:
+        for phrase in PHRASES:
+            if phrase in line.text and line.at:
+                times[phrase].append(line.at)
+    facts = []
+    for rank, phrase in enumerate(PHRASES):
+        series: list[list[float]] = []
+        for at in sorted(times[phrase]):
+            if not series or at - series[-1][-1] > JUST_BEFORE:
+                series.append([])
+            series[-1].append(at)
+        facts += [Fact(FactKind.ERROR, phrase, each[0], each[-1], len(each), rank) for each in series]
+    return facts

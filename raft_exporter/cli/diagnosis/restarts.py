@@ -13,6 +13,8 @@ from raft_exporter.views.changes import Change
 
 STARTED: Final = "the server started"
 OOM_KILL: Final = "the server ran out of memory, and was killed (OOM kill)"
+GAVE_UP: Final = "systemd gave up restarting the server"
+SKIPPED: Final = "systemd skipped the start of the server"
 
 # The ids of systemd's messages: journalctl --list-catalog.
 _UNIT_STARTED: Final = "39f53479d3a045ac8e11786248231fbf"
@@ -22,10 +24,10 @@ _UNIT_SUCCEEDED: Final = "7ad2d189f7e94e70a38c781354912448"
 _RESULTS: Final = {
     "oom-kill": OOM_KILL,
     "timeout": "systemd ended the server after a timeout",
-    "start-limit-hit": "systemd gave up restarting the server",
+    "start-limit-hit": GAVE_UP,
     "resources": "systemd could not start the server: see systemctl status",
 }
-_SKIPPED: Final = re.compile(r"was skipped because|being skipped\.")
+_WAS_SKIPPED: Final = re.compile(r"was skipped because|being skipped\.")
 """Matches the message about a skipped start, which systemd logs with the id of a successful start."""
 _CONDITION: Final = re.compile(r"\((Condition\w+=.*)\)")
 _LIMIT: Final = 1000
@@ -44,10 +46,10 @@ def _changes(of_systemd: Sequence[JournalEntry]) -> Iterator[Change]:
     for entry in of_systemd:
         if entry.message_id in {_UNIT_STARTING, _UNIT_STARTED, _UNIT_STOPPING}:
             is_stopping = entry.message_id == _UNIT_STOPPING
-        if entry.message_id == _UNIT_STARTED and _SKIPPED.search(entry.text):
+        if entry.message_id == _UNIT_STARTED and _WAS_SKIPPED.search(entry.text):
             condition = _CONDITION.search(entry.text)
             why = f"{condition[1]} is not met" if condition else "a condition of the unit is not met"
-            yield Change(entry.at, f"systemd skipped the start of the server: {why}", is_fault=True)
+            yield Change(entry.at, f"{SKIPPED}: {why}", is_fault=True)
         elif entry.message_id == _UNIT_STARTED:
             yield Change(entry.at, STARTED)
         elif entry.message_id == _UNIT_STOPPING:

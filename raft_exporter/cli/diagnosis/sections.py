@@ -2,10 +2,11 @@
 
 import socket
 from collections.abc import Iterator, Sequence
+from itertools import islice
 from typing import Final
 
+from msgspec.structs import replace
 from rich.console import RenderableType
-from rich.styled import Styled
 
 from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import ClusterContext
@@ -14,9 +15,12 @@ from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
+from raft_exporter.health.checks import ABOUT_WRITES
+from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.views.changes import NOW, Change, past_problems
 from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.recovery import data_losses
 from raft_exporter.views.terminal.problems import EffectLine, Paragraph, problems
 from raft_exporter.views.times import duration, short_time
@@ -24,13 +28,16 @@ from raft_exporter.views.times import duration, short_time
 _PAST_PROBLEMS: Final = 3
 
 
-def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) -> Iterator[RenderableType]:
+def answer(
+    context: ClusterContext, system: str, now: float, facts: Sequence[RenderableType], *, is_brief: bool
+) -> Iterator[RenderableType]:
     """Yield the cluster's state in one line, its present and recent problems, and the hosts to look at.
 
+    ``facts`` stand directly below the first problem.
     With ``is_brief``, the recent problems are left out while there is a present one.
     """
     if context.has_lost_data:
-        yield from _lost_data(context)
+        yield from _lost_data(context, facts)
         return
     own, elsewhere = context.health, context.elsewhere
     past = past_problems(context.events or (), now)
@@ -39,11 +46,14 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
     }
     yield EffectLine(views[-1])
+    first = next((view for view in reversed(views) if any(problem_texts(view))), None)
     if elsewhere:
         yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"
-        yield from [*_problems(elsewhere.health, context)] or [Paragraph("no problem")]
+        yield from (
+            _problems(elsewhere.health, context, facts) if first is elsewhere.health else ["no problem"]
+        )
         yield "This sidecar reports:"
-    yield from _problems(own, context)
+    yield from _problems(own, context, facts if first is own else ())
     has_problem = any(view.checks or view.confirming or view.suspected for view in views)
     recent = (
         [] if is_brief and has_problem else [each for each in past if (each.check, each.peer) not in present]
@@ -53,6 +63,7 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         # cluster, or when another problem hides the first one.
         word = "last seen" if event.replaced_by or own.unknown or has_problem else "ended"
         yield Paragraph(f"{word} {duration(max(now - event.at, 0))} ago: {event.text}")
+    yield from () if first else facts
     peers = {peer for _, peer in present} or {each.peer for each in past}
     others = (each for each in context.members if not each.own)
     affected = [each for each in others if each.id in peers or each.judged_state in DOWN]
@@ -64,41 +75,52 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
 
 
-def _lost_data(context: ClusterContext) -> Iterator[RenderableType]:
+def _lost_data(context: ClusterContext, facts: Sequence[RenderableType]) -> Iterator[RenderableType]:
     """Yield only the problem of the lost data. The steps of the others can destroy what is left."""
     health = next(filter(data_losses, context.healths))
     yield EffectLine(health)
-    yield from _problems(HealthView(health.status, tuple(data_losses(health))), context)
+    yield from _problems(HealthView(health.status, tuple(data_losses(health))), context, facts)
 
 
-def _problems(health: HealthView, context: ClusterContext) -> Iterator[RenderableType]:
+def _problems(
+    health: HealthView, context: ClusterContext, facts: Sequence[RenderableType]
+) -> list[RenderableType]:
+    """Return the problems with their steps. The ``facts`` stand between the first problem and its step."""
+    health = _outage_once(health)
     if context.own_names:
         others = {each.name for each in context.members if not each.own}
         health = without_self_references(health, context.own_names - others, others)
-    return problems(health)
+    parts = [*problems(health)]
+    has_step = any(each.step for each in islice(problem_texts(health), 1))
+    return [*parts[:1], *facts, *["First step:"] * bool(facts and has_step), *parts[1:]]
 
 
-def process_state(process: ServerProcess | None, now: float) -> Iterator[RenderableType]:
-    """Yield a note for ``doctor`` if the server's process is paused, or does not listen on a port yet.
+def _outage_once(health: HealthView) -> HealthView:
+    """Leave out the failed write probes and the slow writes, if a problem says that writes are blocked."""
+    if health.writes is not False or not any(each.check in ABOUT_WRITES for each in health.checks):
+        return health
+    checks = tuple(each for each in health.checks if each.check != COMMIT_SLOW.name)
+    return replace(health, failed_writes=None, checks=checks)
+
+
+def process_state(process: ServerProcess | None, now: float) -> Iterator[str]:
+    """Yield a line if the server's process is paused, or does not listen on a port yet.
 
     A start that has taken long gets a line from ``process_lines.py`` instead.
     """
     if process and process.is_paused:
-        yield Paragraph(
-            f"The server process is paused. To resume it: kill -CONT {process.folder.name}", "bold"
-        )
+        yield f"The server process is paused. To resume it: kill -CONT {process.folder.name}"
     elif process and process.listens is False and now - process.started_at < LONG_START:
-        yield Paragraph(
-            f"On this host, the server process has run for {duration(now - process.started_at)}, and does "
-            "not listen yet. If it is loading its data, a restart makes it start over.",
-            "bold",
+        yield (
+            f"The server process has run for {duration(now - process.started_at)}, and does not listen yet. "
+            "If it is loading its data, a restart makes it start over."
         )
 
 
 def changes_section(changes: Sequence[Change], unread: Sequence[str]) -> Iterator[RenderableType]:
     """Yield the section "What has changed" of ``doctor``, with a note about what it could not read."""
     if changes or unread:
-        yield Styled("What has changed:", "bold")
+        yield "What has changed:"
     for change in changes:
         yield Paragraph(
             f"{'now' if change.at == NOW else short_time(change.at):14}  {change.text}", indented=True

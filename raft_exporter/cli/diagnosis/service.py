@@ -12,6 +12,7 @@ from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.host_setup.processes import listens
 from raft_exporter.config.profiles import profile_of, server_commands
 from raft_exporter.runtime.this_host import booted_at
+from raft_exporter.views.api_responses import Check, TroubledServer
 
 _PROC: Final = Path("/proc")
 _ALL: Final = "*.service"
@@ -84,6 +85,23 @@ def find_service(command: str, unit: str | None) -> HostService:
     units = _units(_ALL)
     services = [_service(each, units) for each in possible_commands(command)]
     return next(iter(_present(services) if len(services) > 1 else ()), services[0])
+
+
+def monitored_service(
+    server: TroubledServer, unit: str | None, system: str, checks: Sequence[Check]
+) -> HostService:
+    """Return the systemd units and the process of the server that the sidecar monitors.
+
+    If the server has been down since the sidecar started, the sidecar does not know whether it is Vault,
+    Consul or another system. The function then guesses. It takes the only known server on this host, or else
+    the only one that does not listen on a port.
+    """
+    if not (server.command or unit) and any(each.name == "API" and each.ok is False for each in checks):
+        found = known_services(system)
+        found = [each for each in found if not (each.process and each.process.listens)] or found
+        if len(found) == 1:
+            return found[0]
+    return find_service(server.command, unit)
 
 
 def named_service(command: str, unit: str | None) -> HostService:

@@ -254,3 +254,10 @@ def test_a_read_that_hangs_does_not_hang_the_command(host, monkeypatch):
     monkeypatch.setattr(programs, "TIMEOUT", 0.01)
     assert host.lines() == ["Can't measure the server's process within 0.01 s."]
     released.set()
+
+
+@pytest.mark.parametrize(("lower", "higher"), [("memory.max", "memory.high"), ("memory.high", "memory.max")])
+def test_the_lower_of_two_memory_limits_counts(host, lower, higher):
+    files = {lower: 100 * MIB, higher: 400 * MIB, "memory.current": 99 * MIB}
+    host.write({f"sys/{UNIT}/{name}": text for name, text in files.items()})
+    assert host.lines() == ["Memory use is at 99 % of the limit of 100 MiB for the cgroup vault.service."]
