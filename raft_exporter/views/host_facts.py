@@ -17,6 +17,8 @@ JUST_BEFORE: Final = 300.0
 """What began more than this many seconds before a problem does not count as its cause."""
 _JUST_AFTER: Final = 10.0
 """A change still counts as before a problem if it is this many seconds later, as both times are inexact."""
+_NOTICED_WITHIN: Final = 30.0
+"""Seconds in which the sidecars notice a fault. An error that ended earlier can be of another problem."""
 _MOST: Final = 3
 
 
@@ -71,15 +73,25 @@ class HostFacts(Struct, frozen=True):
 
 def strongest(facts: Iterable[Fact], began: float, ended: float) -> list[Fact]:
     """Return at most three facts for a problem that lasted between two Unix times. Repetitions are joined."""
+    during = [each for each in facts if began - JUST_BEFORE <= each.first <= ended + _JUST_AFTER]
+    # A change during the problem is usually its repair. It counts only if the server has failed again.
+    failed = max([began, *(each.last for each in during if each.kind is FactKind.EXIT)])
     joined: dict[str, Fact] = {}
-    for fact in sorted(facts, key=lambda each: each.first):
-        end = began if fact.kind is FactKind.CHANGE else ended
-        if began - JUST_BEFORE <= fact.first <= end + _JUST_AFTER:
+    for fact in sorted(during, key=lambda each: each.first):
+        if fact.kind is not FactKind.CHANGE or fact.first <= failed + _JUST_AFTER:
             earlier = joined.get(fact.text)
             joined[fact.text] = (
                 replace(earlier, last=fact.last, count=earlier.count + fact.count) if earlier else fact
             )
-    ranked = sorted(joined.values(), key=lambda each: (each.rank, -each.last))
+    errors = (each for each in joined.values() if each.kind is FactKind.ERROR)
+    earlier_errors = [each for each in errors if each.last < began - _NOTICED_WITHIN]
+    others = [each for each in joined.values() if each not in earlier_errors]
+    return [*_in_turns(others), *_in_turns(earlier_errors)][:_MOST]
+
+
+def _in_turns(facts: Iterable[Fact]) -> list[Fact]:
+    """Return the strongest facts, so that one kind does not displace the others."""
+    ranked = sorted(facts, key=lambda each: (each.rank, -each.last))
     waiting = {kind: iter([each for each in ranked if each.kind is kind]) for kind in FactKind}
     chosen = [*filter(None, (next(waiting[kind], None) for kind in _TURNS))][:_MOST]
     return [each for kind in FactKind for each in chosen if each.kind is kind]

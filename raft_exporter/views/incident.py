@@ -126,7 +126,7 @@ def report(
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
         _impact(reported, recent, hosts or {}, until, has_history=bool(writes)),
-        *_other_faults(alerts, reported[:_LONGEST], hosts or {}, until),
+        *_other_problems(problems, reported[:_LONGEST], hosts or {}, until),
         *_what_to_do(checks),
         "## Timeline",
         history,
@@ -216,25 +216,29 @@ def _impact(
     return "\n".join(lines) or "The sidecars have no evidence about the writes."
 
 
-def _other_faults(
-    alerts: Sequence[DueAlert],
+def _other_problems(
+    problems: Sequence[Period],
     described: Sequence[ReportedOutage],
     hosts: Mapping[str, HostFacts | None],
     until: float,
 ) -> Iterator[str]:
-    """Yield a list of the alerts that began apart from the ``described`` outages, and that have facts."""
+    """Yield a list of the problems that began apart from the ``described`` outages, and that have facts.
+
+    Those with an alert come first, and then the latest.
+    """
     spans = [each.span for each in described]
     lines = []
-    for alert in sorted(alerts, key=lambda each: (not each.pages, -each.at)):
-        first = alert.problems[0]
-        is_described = any(start - SAME <= first.began <= end + SAME for start, end in spans)
-        if alert.check is TEST_ALERT or is_described or not _has_facts(hosts, first.began, alert.end):
+    for problem in sorted(problems, key=lambda each: (each.alerted is None, -each.began)):
+        began, ended = problem.began, problem.span[1]
+        is_described = any(start - SAME <= began <= end for start, end in spans)
+        if problem.raised.check == TEST_ALERT.name or is_described or not _has_facts(hosts, began, ended):
             continue
-        spans.append((first.began, alert.end))
-        lasted = _lasted(first.began, alert.end, until)
-        lines.append(f"- The problem of {alert.check.alert} began at {local_time(first.began)} ({lasted}).")
-        lines.append(f"  - Cause: {escaped(_summary(first, until))}")
-        lines += _of_hosts(hosts, first.began, alert.end)
+        spans.append((began, ended))
+        lines.append(
+            f"- A problem began at {local_time(began)}, and lasted for {_lasted(began, ended, until)}."
+        )
+        lines.append(f"  - Cause: {escaped(_summary(problem, until))}")
+        lines += _of_hosts(hosts, began, ended)
         if len(spans) == len(described) + _LONGEST:
             break
     if lines:

@@ -702,3 +702,10 @@ def test_a_bundle_has_the_facts_of_its_host_and_no_line_of_the_log(doctor, reque
         ("failed to audit", 2),
     }
     assert [{(fact.text, fact.count) for fact in each.facts} for each in hosts] == [expected] * is_here
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize("count", range(3, 7))
+def test_the_changes_leave_the_log_its_fewest_rows(doctor, count):
+    exits = [EXIT | {"EXIT_STATUS": str(code)} for code in range(1, 9)]
+    assert len(doctor(*WORDS, checks=failing(count), health=outage(120.0), of_unit=exits)) < 40

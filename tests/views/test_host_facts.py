@@ -34,8 +34,13 @@ def fact(kind, text, seconds=0.0, rank=0):
         ),
         "the rank counts before the time": ([fact(EXIT, "kill", 9, 1), fact(EXIT, "OOM")], ["OOM", "kill"]),
         "a change during the problem": ([fact(CHANGE, "repair", 60)], []),
+        "unless an exit follows": ([fact(CHANGE, "edit", 60), fact(EXIT, "exit", 70)], ["exit", "edit"]),
         "a change long before it": ([fact(CHANGE, "edit", -301)], []),
         "an error that is as usual": ([replace(FULL, first=0.0)], []),
+        "an error that has ended before it": (
+            [fact(ERROR, "old", -60), fact(STATE, "paused")],
+            ["paused", "old"],
+        ),
         "an exit after it": ([fact(EXIT, "exit", 200)], []),
     },
 )

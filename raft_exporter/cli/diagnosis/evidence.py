@@ -16,6 +16,7 @@ from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
 from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
 from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, lines_without_problem, process_lines
+from raft_exporter.cli.diagnosis.screen import FEWEST_FOR_LOG
 from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import Severity
@@ -170,9 +171,12 @@ class Diagnosis:
         unread = self._unread if self.has_problem else ()
         changes.sort(key=lambda each: each.weight)
         of_log = ["", *essential_lines(self.log, self.times)] if self.log and self.has_problem else []
+        # The log takes its minimum of rows, even if its essential lines need fewer.
+        needs = of_log, [""] * (FEWEST_FOR_LOG[True] + 1)
         while True:
             section = [*sections.changes_section(sorted(changes, reverse=True), unread)]
-            if not (fits and of_log) or len(changes) <= _FEWEST_CHANGES or fits([*section, *of_log]):
+            has_room = not (fits and of_log) or all(fits([*section, *each]) for each in needs)
+            if has_room or len(changes) <= _FEWEST_CHANGES:
                 return section
             del changes[0]
 

@@ -16,7 +16,7 @@ _ROWS: Final = {True: 39, False: 15}
 
 The shell's prompt takes one further row.
 """
-_FEWEST_FOR_LOG: Final = {True: 8, False: 6}
+FEWEST_FOR_LOG: Final = {True: 8, False: 6}
 """The minimum number of rows for the log section, even if the other sections fill the screen.
 
 The key is whether there is a problem.
@@ -45,4 +45,4 @@ def room_beside(*others: Section, has_problem: bool, servers: int = 1) -> Fits:
         return sum(len(terminal.render_lines(part, pad=False)) for part in section)
 
     left = _ROWS[has_problem] // servers - sum(rows(section) + 1 for section in others if section)
-    return lambda log: rows(log) <= max(left, _FEWEST_FOR_LOG[has_problem])
+    return lambda log: rows(log) <= max(left, FEWEST_FOR_LOG[has_problem])
