@@ -13,7 +13,7 @@ vault: &vault
   join: On {member}, run vault operator raft join with the leader's URL, and unseal {it} if necessary.
   rejoin: change node_id, start it, run vault operator raft join, and unseal it
   # A starting Vault opens no port, and so looks like a stopped one. Each step to start it must be harmless for both.
-  start: Start {member}, and unseal {it} if necessary. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
+  start: Start {member}, and check that {they} {is} unsealed. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
   start_if_down: Start and unseal {it} if necessary.
   boot: start it and unseal its server
   with_keys: ", with the unseal keys ready"
@@ -87,7 +87,7 @@ consul:
   trailing_logs: Raise raft_trailing_logs on the leader, and run consul reload there.
   check_forwarding: >-
     Then run raft-exporter doctor on a server whose requests fail, and check that consul members lists the leader there.
-    If it does, restart that server if raft-exporter safe-to-restart allows it.
+    As a last resort, restart that server if raft-exporter safe-to-restart allows it.
   gossip_port: the gossip port (8301 by default)
   join_gossip: run consul join {other_hosts}
   old_data: If Consul refuses to start after a week offline, raise server_rejoin_age_max. Do not wipe its data.
@@ -171,7 +171,7 @@ dapr: *no_recovery
 
 # In Kubernetes, these words replace those of each system. Nobody can start a pod, or keep it stopped.
 pod:
-  start: Find out why the server in {member} is not running. If it is still starting, wait. If its log ends without an error, describe the pod.
+  start: Find out why the server in {member} is not running. If it is still starting, wait. Without an error in its log, describe the pod.
   start_if_down: "{unseal_too}"
   instead:
     "Run kill -9 on the server process of {member}, so": "Delete the pod of {member}, so"
@@ -183,7 +183,7 @@ pod:
     "A hung one needs kill -9.": Delete a hung pod with --now.
     "Ping {member} from another server, and check power and network. If a host is off, {boot}. Otherwise, run raft-exporter doctor there.": >-
       Check the pod of {member}, its node, and the network.
-    "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, run raft-exporter doctor there, and repair the network.": >-
+    "Check network and power: open the console of {member}. If a host is off, {boot}. Otherwise, run raft-exporter doctor there, and repair the network.": >-
       Check the pod of {member}, its node, and the network policies.
     "Check network and power: open the console of the other voters. If a host is off, {boot}.": Check the pods of the other voters, and their nodes.
     "Run raft-exporter doctor there to see whether the start makes progress, and when systemd will end it.": >-

@@ -25,7 +25,7 @@ from tests.health.sidecars import Sidecars
 
 VAULT = profile_of("vault", auto_unseal=False)
 EMPTY = SidecarStatus(profile=VAULT, node_failure="not_initialized", node_error="no data", host="n3")
-NO_INIT = "Do not initialize it if the cluster exists"
+NO_INIT = "Do not initialize it in an existing cluster"
 AS_NEW = "has not joined", "vault operator raft join", NO_INIT
 VOLUME = "Check that the volume is mounted"
 WORDS = "but had data before", VOLUME, "Do not initialize it"

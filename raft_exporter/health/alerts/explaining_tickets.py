@@ -42,7 +42,7 @@ AFTER_TICKET: Final = {
     quorum.QUORUM_AT_RISK.name: "Do not restart {others} until {member} {is} back.",
     quorum.QUORUM_LOST.name: f"Start any voter that is down. {{unseal_too}} {quorum.LAST_RESORT}",
     leader.NO_LEADER.name: leader.NO_LEADER.step,
-    leader.LEADER_UNRESPONSIVE.name: f"If you can't free space, stop it with kill -9 {IF_SAFE}.",
+    leader.LEADER_UNRESPONSIVE.name: f"As a last resort, stop it with kill -9 {IF_SAFE}.",
 }
 """The critical checks whose notification can take over the advice of a ticket that explains them.
 

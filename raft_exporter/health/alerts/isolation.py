@@ -20,7 +20,7 @@ from raft_exporter.health.write_sentences import WriteEffect
 
 NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
-    "Check network and power: open the console of {member}. If a host is off, {boot}. If it is running, "
+    "Check network and power: open the console of {member}. If a host is off, {boot}. Otherwise, "
     f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
     effect=WriteEffect.MAY_BE_BLOCKED,
 )

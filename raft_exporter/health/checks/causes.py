@@ -24,7 +24,7 @@ SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
 """The advice in an alert if the cause of the problem is unknown."""
 _SEE_LOGS: Final = "Run raft-exporter doctor on {member} and on the leader to see their logs."
 KEEP_DATA: Final = "Do not remove members or delete data."
-ACCEPT_SIZE: Final = "If the cluster is meant to be smaller, set cluster.expected_voters on all hosts."
+ACCEPT_SIZE: Final = "To accept a smaller cluster, set cluster.expected_voters on all hosts."
 _HANG: Final = "for overload, a pause, low memory or a hung disk"
 
 REFUSED: Final = Cause("refused", "{start}", "{member} {is} down.")
@@ -47,8 +47,8 @@ HOST_SILENT: Final = Cause(
 OLD_ADDRESS: Final = "Give {member} {its} old address back."
 MOVED: Final = Cause(
     "moved",
-    f"{OLD_ADDRESS} If you can't, stop {{it}} {IF_SAFE}. Copy {{its}} data directory to a safe place. Then "
-    "remove {it} from the cluster, and let {it} rejoin with an empty one.",
+    f"{OLD_ADDRESS} As a last resort, stop {{it}} {IF_SAFE}. Copy {{its}} data directory to a safe place. "
+    "Then remove {it} from the cluster, and let {it} rejoin with an empty one.",
     "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(
@@ -156,7 +156,7 @@ RETURNING: Final = Cause(
 )
 FULL_DISK: Final = Cause(
     "full_disk",
-    "Free up disk space on {member}. {start_if_down} If a server then stores nothing, restart it: one at a "
+    "Free up disk space on {member}. If a server is then down or stores nothing, restart it: one at a "
     "time{with_keys}.",
     "{member} {has} a full disk.",
 )

@@ -59,9 +59,9 @@ _NOT_ACTIVE: Final = Cause(
 )
 NO_ELECTION_OR_AUDIT: Final = Cause(
     "no_election_or_audit",
-    f"{_SEE_LOGS} If elections fail, check the network. If a new leader does not become active, check the "
-    'audit devices. A server that logs "not part of stable configuration" has a wrong node_id or peers.json: '
-    "start all other voters.",
+    f"{_SEE_LOGS} Failed elections indicate a network fault. If a new leader does not become active, "
+    'check the audit devices. A server that logs "not part of stable configuration" has a wrong node_id or '
+    "peers.json: start all other voters.",
 )
 SHORT_LIVED: Final = Cause(
     "short_lived",
@@ -249,7 +249,7 @@ LEADER_STALLED: Final = HealthCheck(
 _AUDIT: Final = Cause(
     "audit",
     "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
-    "after a restart. Also check for overload. If you can't repair it quickly, stop the server with kill -9 "
+    "after a restart. Also check for overload. Without a quick repair, stop the server with kill -9 "
     f"{IF_SAFE}, so that another one takes over.",
 )
 AFTER_YES: Final = {
@@ -261,7 +261,7 @@ AFTER_YES: Final = {
 _API_DOWN: Final = Cause(
     "api_down",
     "On {member}, check for overload, a hung disk, a firewall at the API port, and too many open files. "
-    f"If you can't repair it quickly, restart the server {IF_SAFE}. A hung one needs kill -9.",
+    f"Without a quick repair, restart the server {IF_SAFE}. A hung one needs kill -9.",
     "The API of the leader {member} is not responding.",
     # Writes through the other servers still work, because they are not forwarded to the API port.
     blocks_writes=False,
@@ -435,7 +435,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     raise_after=seconds(10),
     summary="The leader {member} is not serving requests.",
     solved="The leader {member} was not serving requests.",
-    step=f"{causes.SEE_LOG} If it does not show what blocks the server, restart it {IF_SAFE}.",
+    step=f"{causes.SEE_LOG} As a last resort, restart the server {IF_SAFE}.",
     condition=_leader_unresponsive,
     subject=Subject.MEMBER,
     effect=WriteEffect.MAY_BE_BLOCKED,

@@ -144,7 +144,7 @@ PEER_OFFLINE: Final = HealthCheck(
 )
 _NOT_APPLYING: Final = Cause(
     "not_applying",
-    f"{causes.SEE_LOG} If it is restoring a snapshot, wait. Otherwise, check its disk, and restart "
+    f"{causes.SEE_LOG} During the restore of a snapshot, wait. Otherwise, check its disk, and restart "
     f"it {IF_SAFE}.",
     "{member} stores log entries, but is not applying them.",
 )

@@ -67,8 +67,8 @@ NODE_ISOLATED: Final = HealthCheck(
     raise_after=after(10),
     summary="{member} can't reach a majority of the voters.",
     solved="{member} could not reach a majority of the voters.",
-    step="Check network and power: open the console of the other voters. If a host is off, {boot}. If they "
-    "are running, repair their network to {member}.",
+    step="Check network and power: open the console of the other voters. If a host is off, {boot}. "
+    "Otherwise, repair their network to {member}.",
     condition=_node_isolated,
     subject=Subject.NODE,
     show_pending=True,
@@ -146,8 +146,9 @@ NODE_REMOVED: Final = HealthCheck(
 
 _ID_TWICE: Final = Cause(
     "id_twice",
-    f"Compare the node ids at both addresses. If they match, stop the newer server {IF_SAFE}. Copy its data "
-    "directory to a safe place. Give it its own id and an empty directory. Then let the older one rejoin.",
+    f"Compare the node ids at both addresses. Of two servers with one id, stop the newer {IF_SAFE}. Copy "
+    "its data directory to a safe place. Give it its own id and an empty directory. Then let the older "
+    "one rejoin.",
     "Another server may have the same id as {member}.",
 )
 
@@ -306,7 +307,7 @@ KNOWS_REMOVAL: Final = Cause(
 )
 _NOT_INITIALIZED: Final = Cause(
     "not_initialized",
-    f"{{join}} {NO_INIT} If joining fails, run raft-exporter doctor there.",
+    f"{{join}} {NO_INIT} To see why a join fails, run raft-exporter doctor there.",
     "{member} {has} no data, and {has} not joined the cluster.",
 )
 _API_FAILURES: Final = {
@@ -362,8 +363,8 @@ def servers_reject_certificates(inputs: CheckInput) -> bool:
 
 _VOTES_WITHOUT_API: Final = Cause(
     "votes_without_api",
-    "Run raft-exporter doctor on {member} to see the log, and compare the API's port with node.api.url. If "
-    f"the server does not open its API, restart it {IF_SAFE}.",
+    "Run raft-exporter doctor on {member} to see the log, and compare the API's port with node.api.url. "
+    f"As a last resort, restart the server {IF_SAFE}.",
     "{member} still votes, but its API is closed.",
 )
 

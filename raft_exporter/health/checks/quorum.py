@@ -111,7 +111,7 @@ _MAY_BE_GONE: Final = {
     *(causes.UNLISTED, causes.API_CLOSED),
 }
 """The causes that can mean that a voter never returns. Their advice ends with ``LAST_RESORT``."""
-LAST_RESORT: Final = f"{causes.KEEP_DATA} If {{they}} can't return, run raft-exporter recovery-plan."
+LAST_RESORT: Final = f"{causes.KEEP_DATA} As a last resort, run raft-exporter recovery-plan."
 """The last sentences of the advice for a lost quorum: what to do if the voters can't return.
 
 A notification is sent only once, so it must have this advice from the start.
@@ -318,11 +318,17 @@ TWO_CLUSTERS: Final = HealthCheck(
 )
 DEPARTED: Final = Cause(
     "departed",
-    "Add a voter, or run raft-exporter health if a new server does not vote. If the old one did not leave "
-    "on purpose, run raft-exporter doctor on its host. Do not restart any voter until then. "
-    + causes.ACCEPT_SIZE,
+    "Add a voter. If the old one did not leave on purpose, run raft-exporter doctor on its host first. Do "
+    f"not restart any voter until then. {causes.ACCEPT_SIZE}",
     "A voter left the cluster.",
 )
+RETURNED: Final = Cause(
+    "returned",
+    "Wait a minute for the leader to promote {member}. If {they} {is} still not voting, run raft-exporter "
+    "doctor there. Do not restart any voter until then.",
+    "{member} {is} not voting.",
+)
+"""The cause for a voter that has left, and has joined again as a non-voter. Its seat is still vacant."""
 _BROKEN_LINK: Final = Cause(
     "broken_link",
     "Check the routes and firewalls between {member}. Do not restart any voter until that is fixed.",
@@ -377,11 +383,11 @@ def _departed(inputs: CheckInput, vacant: Sequence[Seat]) -> Finding:
     peers = tuple(seat.id for seat in vacant)
     are_members = all(peer in inputs.state.members for peer in peers)
     behind = _common({causes.why_behind(inputs, peer) for peer in peers}) if are_members else None
-    what = "{member} {is} not voting." if are_members else "{member} left the cluster."
+    what = RETURNED.summary if are_members else "{member} left the cluster."
     return Finding(
         specific_summary=inputs.about(*peers).text(behind.summary if behind else what),
         extra_wait=CATCH_UP_TIME if behind else _PROMOTION,
-        cause=_AT_RISK.get(behind, DEPARTED),
+        cause=_AT_RISK.get(behind, RETURNED if are_members else DEPARTED),
         members=peers,
         abandoned=any(seat.abandoned for seat in vacant),
     )
@@ -491,6 +497,7 @@ QUORUM_AT_RISK: Final = HealthCheck(
         *_AT_RISK.values(),
         _BROKEN_LINK,
         DEPARTED,
+        RETURNED,
         *connections.OF_NETWORK,
         connections.MAY_BLOCK_ELECTION,
     ),

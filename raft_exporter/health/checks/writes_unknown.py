@@ -62,8 +62,8 @@ _CERTIFICATE_EXPIRED: Final = Cause(
 )
 _UNTRUSTED: Final = Cause(
     "untrusted",
-    "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. If it "
-    "works, add the new CA to node.api.tls.ca_file on all hosts.",
+    "Try a write. If it fails, give the servers certificates from the previous CA, and reload them. "
+    "Otherwise, add the new CA to node.api.tls.ca_file on all hosts.",
     "The sidecar does not trust the server's certificate, so no sidecar can see a leader.",
 )
 _REJECTED_CERTIFICATES: Final = causes.of_failure(Failure.UNTRUSTED_CERTIFICATE)
@@ -76,9 +76,9 @@ OWN_PROBE_FAILS: Final = Cause(
 )
 _NO_COMMIT_SEEN: Final = Cause(
     "no_commit_seen",
-    "Try a write. If it fails, run raft-exporter doctor on each server, and check the leader's disk. If it "
-    "works, run that command on {member}: it shows what the sidecar lacks. Do not restart a server without "
-    "knowing the cause.",
+    "Try a write. If it fails, run raft-exporter doctor on each server, and check the leader's disk. "
+    "Otherwise, run that command on {member}: it shows what the sidecar lacks. Do not restart a server "
+    "without knowing the cause.",
     "The sidecars can't check them, and no commit was seen for a minute.",
 )
 _LEADER_UNWATCHED: Final = Cause(

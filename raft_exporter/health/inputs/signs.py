@@ -12,7 +12,7 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.templates import IF_SAFE
 
-NO_INIT: Final = "Do not initialize {it} if the cluster exists: that starts a second one."
+NO_INIT: Final = "Do not initialize {it} in an existing cluster: that starts a second one."
 CHECK_VOLUME: Final = "Check that the volume is mounted on {member}, and that the data directory is correct."
 """The first step for a server that has lost its data. That data often still exists."""
 

@@ -7,7 +7,7 @@ from enum import Enum, auto
 
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.checks.check import Subject
-from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK
+from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK, RETURNED
 from raft_exporter.health.problems.problem import Problem
 
 
@@ -69,7 +69,7 @@ def missed_removal(received: ReceivedReport, failing: ReceivedReport, problem: P
     uptime = received.assessment.uptime
     if uptime is None or not (problem.peer or problem.check is QUORUM_AT_RISK):
         return False
-    if (*problem.key, DEPARTED.name) in failing.report.causes:
+    if any((*problem.key, cause.name) in failing.report.causes for cause in (DEPARTED, RETURNED)):
         return len(received.assessment.voters) <= len(failing.assessment.voters)
     its_voters = {voter.peer for voter in received.assessment.voters}
     unknown = (

@@ -20,7 +20,7 @@ from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Key, Subject
 from raft_exporter.health.checks.leader import NO_LEADER
-from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK, QUORUM_LOST, UNNAMED_LINK
+from raft_exporter.health.checks.quorum import DEPARTED, QUORUM_AT_RISK, QUORUM_LOST, RETURNED, UNNAMED_LINK
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from raft_exporter.health.voters.links import broken_links
@@ -426,7 +426,11 @@ class Vote:
             # any other missing voter, because it may have a different cause.
             members = [member for member in members if member in at_risk]
         cause = max(causes, key=lambda cause: named[cause.name], default=None)
-        if check is QUORUM_AT_RISK and not members and self._miss_former_member(sidecars):
+        if (
+            check is QUORUM_AT_RISK
+            and not members
+            and (cause is RETURNED or self._miss_former_member(sidecars))
+        ):
             # The missing voter is no longer a member. The cluster may have been recovered without it, so do
             # not advise starting it.
             cause = DEPARTED

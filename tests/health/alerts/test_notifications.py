@@ -119,6 +119,21 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
         assert "copy" in before.lower() or not after, alert.step
 
 
+def test_a_first_step_has_at_most_one_condition():
+    """A server outside the cluster has more: only a person knows whether it should be a member."""
+    outside = {"removed", "wrong_configuration", "node_removed"}
+    story = Sidecars()["n1"]
+    steps = {
+        of_cause(story, check, cause, profile).step
+        for check in CHECKS
+        for cause in (None, *check.causes)
+        if (cause or check).name not in outside
+        for profile in PROFILES.values()
+    }
+    steps |= {each.step for fault in INCIDENTS.values() for each in incident(**fault)}
+    assert [step for step in steps if len(re.findall(r"(?i)\b(?:if|unless)\b", step)) > 1] == []
+
+
 def test_voters_are_joined_with_or_only_in_a_prohibition():
     """In "Keep n1 or n3 running", the reader would take one of them to be enough."""
     assert set(re.findall(r"(\S+ \S+) n\d or n\d", " ".join(written().split()))) == {"not restart"}

@@ -273,6 +273,8 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
     story.run(71.0, leading(), *ALL)
     page, summary = story.summaries()
     assert ("left the cluster" if len(members.servers) < 3 else "n3 is not voting") in page
+    first = "Add a voter." if len(members.servers) < 3 else "Wait a minute for the leader to promote n3"
+    assert first in str(advice(story))
     assert names_all(summary, *facts)
     story.table.roster.configured = 1
     story.run(75.0, leading(), *ALL)
