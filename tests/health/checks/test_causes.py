@@ -19,6 +19,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -274,7 +275,7 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
     page, summary = story.summaries()
     assert ("left the cluster" if len(members.servers) < 3 else "n3 is not voting") in page
     first = "Add a voter." if len(members.servers) < 3 else "Wait a minute for the leader to promote n3"
-    assert first in str(advice(story))
+    assert worded(next(iter(story.health.active)), story.table, story.sidecar).step.startswith(first)
     assert names_all(summary, *facts)
     story.table.roster.configured = 1
     story.run(75.0, leading(), *ALL)
