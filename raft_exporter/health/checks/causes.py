@@ -156,7 +156,7 @@ RETURNING: Final = Cause(
 )
 FULL_DISK: Final = Cause(
     "full_disk",
-    "Free up disk space on {member}. If a server is then down or stores nothing, restart it: one at a "
+    "Free up disk space on {member}. {start_if_down} Restart a server that then stores nothing: one at a "
     "time{with_keys}.",
     "{member} {has} a full disk.",
 )

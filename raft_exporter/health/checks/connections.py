@@ -21,7 +21,7 @@ from raft_exporter.health.write_sentences import WriteEffect
 
 LOOPBACK: Final = Cause(
     "loopback",
-    "Do not restart {member} or change the leader. Check that the other voters work, and then {remove_peer}. "
+    "Do not restart {member} or change the leader. Check that the other voters work, then {remove_peer}. "
     f"Stop it {IF_SAFE}, copy its data to a safe place, and let it rejoin empty, with its real address.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
