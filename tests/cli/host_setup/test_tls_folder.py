@@ -120,3 +120,11 @@ def test_a_certificate_that_is_due_and_an_open_key_get_warnings(tmp_path):
     due, key = folder_warnings(tmp_path)
     assert "tls.crt expires in 3 days" in due
     assert "each user of this host can read" in key
+
+
+@pytest.mark.parametrize("order", [list, reversed], ids=["expired first", "expired last"])
+def test_an_expired_ca_beside_a_valid_one_passes_as_during_a_rotation(order, tmp_path):
+    file = write_tls_dir(tmp_path, CA, HOST) / "ca.crt"
+    expired = trustme.CA().issue_cert("old", not_after=days(-3)).cert_chain_pems[0].bytes()
+    file.write_bytes(b"".join(order([expired, file.read_bytes()])))
+    check_folder(tmp_path, [HOST])
