@@ -295,6 +295,8 @@ class ServerOpinion(Struct, frozen=True, tag=True):
     """
     free_pages: int | None = None
     """The bytes of the free pages in the file of the server's database. None if that is unknown."""
+    regions: tuple[str, str] | None = None
+    """The server's region and that of its cluster, if they differ. Each region has its own Raft cluster."""
 
 
 class ClusterIdentity(Struct, frozen=True, tag=True):

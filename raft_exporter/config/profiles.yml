@@ -8,6 +8,7 @@ vault: &vault
   takes_any_write: true
   container: vault
   has_seal: true
+  rejoins_with_data: false
   raft_uses_api_certificate: false
   remove_peer: run vault operator raft remove-peer {id} on another server
   join: On {member}, run vault operator raft join with the leader's URL, and unseal {it} if necessary.

@@ -32,7 +32,7 @@ from raft_exporter.health.checks.needs import (
     add_statsd,
     unheard_main_loops,
 )
-from raft_exporter.health.checks.node import KNOWS_REMOVAL
+from raft_exporter.health.checks.node import KNOWS_REMOVAL, in_regions
 from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
@@ -249,7 +249,9 @@ def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
 def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> Iterator[Check]:
     node, members = state.node, state.members
     kind = f", {around.product or around.kind}" if around.kind else ""
-    if node.id is None and api_fails and "id" not in around.hints:
+    if regions := node.opinion.regions:
+        yield Check("node", False, in_regions(regions), "a join does not help: run raft-exporter health")
+    elif node.id is None and api_fails and "id" not in around.hints:
         yield Check("node", None, f"{_UNTIL_FIXED}{kind}")
     elif node.id is None:
         hint = str(around.hints.get("id", "set node.id, or configure a source that reports it"))
@@ -257,9 +259,7 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
     elif state.is_member is False and around.is_emptied:
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", _EMPTIED.hint)
     elif state.is_member is False:
-        step = "start it if it is stopped, and let it join again" if api_fails else "let it join again"
-        if around.node_failure == KNOWS_REMOVAL.name:
-            step = "it has marked itself as removed, and can't join with this data: run raft-exporter health"
+        step = _how_to_rejoin(around, api_fails=api_fails)
         hint = f"{step}; if it was removed on purpose, uninstall it and this sidecar"
         yield Check("node", False, f"{node.id} is not a member of the cluster{kind}", hint)
     else:
@@ -277,6 +277,14 @@ def _node(state: ClusterState, around: DiagnosticsInput, *, api_fails: bool) -> 
         yield Check("members", True, f"{len(members)}, from the sidecar's configuration", hint)
     else:
         yield Check("members", True, f"{len(members)}, from the Raft configuration")
+
+
+def _how_to_rejoin(around: DiagnosticsInput, *, api_fails: bool) -> str:
+    if around.node_failure == KNOWS_REMOVAL.name:
+        return "it has marked itself as removed, and can't join with this data: run raft-exporter health"
+    if not profile_of(around.kind).rejoins_with_data:
+        return "it can join again only with an empty data directory: run raft-exporter health"
+    return "start it if it is stopped, and let it join again" if api_fails else "let it join again"
 
 
 def _lone_loopback_voter(state: ClusterState) -> Iterator[Check]:
@@ -297,8 +305,8 @@ def _api(state: ClusterState, around: DiagnosticsInput) -> Iterator[Check]:
     """Yield one check for the API, and then those of its fields and endpoints."""
     hints = dict(around.hints)
     not_found = hints.pop("API", "")
-    if state.node.id is None:
-        # The check "node" already shows the advice about the unknown id.
+    if state.node.id is None or state.is_member is False:
+        # The check "node" already shows the advice about an unknown id, or about a node that is not a member.
         hints.pop("id", None)
     has_source = state.knows_members or state.node.id is not None or "observer" in around.sources
     if state.inputs.up.get("node"):

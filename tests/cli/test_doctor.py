@@ -140,6 +140,13 @@ def test_beside_a_removed_server_it_shows_what_another_sidecar_reports(requests_
     assert f"unknown: {REMOVED.unknown}" in rest
 
 
+def test_beside_a_removed_server_it_does_not_begin_with_the_healthy_cluster(requests_mock, monkeypatch):
+    healthy = HealthView("ok", (), effect="healthy")
+    requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(healthy))
+    lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
+    assert (lines[0], "no problem" in lines) == ("? Unknown", True)
+
+
 def test_the_changes_begin_an_hour_before_the_problem_that_another_sidecar_reports(
     requests_mock, monkeypatch
 ):

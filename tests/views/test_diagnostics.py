@@ -30,7 +30,7 @@ from raft_exporter.sources.node_api.adapter import OptionalHint
 from raft_exporter.sources.node_api.vault import VaultAdapter
 from raft_exporter.views.api_responses import Check, TroubledServer
 from raft_exporter.views.diagnostics import checkup
-from tests.cluster.story import examples, unreachable
+from tests.cluster.story import N2, N3, Story, examples, unreachable
 from tests.health.message_bus import OnABus
 from tests.health.sidecars import Sidecars
 from tests.views.states import around, table
@@ -92,9 +92,25 @@ def test_a_missing_token_is_the_only_advice():
 def test_the_ids_to_choose_from_are_in_the_line_of_the_node():
     made = table()
     made.inputs.up["node"] = True
-    found = checks(made, sources=("node",), hints={"id": "set node.id to one of a, b"})
+    found = checks(made, sources=("node",), hints={"id": "several members run on this host (a, b)"})
     assert "a, b" in found["node"].hint
     assert "id" not in found
+
+
+@pytest.mark.parametrize(("kind", "words"), [("vault", "empty data directory"), ("consul", "join again;")])
+def test_a_removed_server_gets_the_advice_for_its_system_and_none_about_its_id(kind, words):
+    made = Story(N2, N3).table
+    made.inputs.up["node"] = True
+    found = checks(made, kind=kind, sources=("node",), hints={"id": "set node.id"})
+    assert (words in found["node"].hint, "id" in found) == (True, False)
+
+
+def test_a_server_in_another_region_is_not_told_to_join():
+    made = table()
+    made.take(ServerOpinion(regions=("eu", "global")), NOW)
+    node = checks(made, kind="nomad")["node"]
+    assert (node.ok, node.text) == (False, "It is in the region eu, and the cluster is in global.")
+    assert "a join does not help" in node.hint
 
 
 def test_a_server_that_is_down_has_no_failures_of_its_endpoints_and_telemetry():

@@ -14,6 +14,7 @@ from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.views.changes import NOW, Change, past_problems
 from raft_exporter.views.cluster_view import HealthView
@@ -38,7 +39,8 @@ def answer(context: ClusterContext, system: str, now: float, *, is_brief: bool) 
     present = {
         (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
     }
-    yield EffectLine(views[-1])
+    # A healthy cluster is no good news about a server that is outside it.
+    yield EffectLine(own if views[-1].effect == Effect.HEALTHY else views[-1])
     if elsewhere:
         yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"
         yield from [*_problems(elsewhere.health, context)] or [Paragraph("no problem")]

@@ -307,7 +307,8 @@ class _Restart(RestartQuestion):
 
     def _evidence(self) -> str:
         """Return what a yes rests on."""
-        if not self.state.members[self.peer].is_voter:
+        is_removed = self.state.was_removed and self.peer == self.state.node.id
+        if is_removed or not self.state.members[self.peer].is_voter:
             return f"{self.name} does not vote."
         if self.is_repair:
             return f"This is a repair: {self.name} does not work at present."

@@ -21,6 +21,7 @@ from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import (
     KNOWS_REMOVAL,
     NODE_ISOLATED,
+    NODE_REMOVED,
     STATE_UNKNOWN,
     TEST_ALERT,
     why_not_initialized,
@@ -41,6 +42,11 @@ CONFIRMING: Final = "confirming"
 MUTED: Final = "muted"
 
 REMOVED: Final = "The cluster has removed this node. Run raft-exporter health on a member."
+_NOT_A_MEMBER: Final = "This server is not a member of the cluster."
+_MAYBE_NOT_A_MEMBER: Final = (
+    "The sidecar can't find this server among the members, so it may have been removed. Run raft-exporter "
+    "doctor."
+)
 ALONE: Final = "finds no working majority, and too few other sidecars report"
 JUST_WOKEN: Final = "This sidecar has just started, or was paused or cut off. Ask again in a few seconds."
 _UNPROVEN_LEADER: Final = "This sidecar has only just found a leader. Ask again in a few seconds."
@@ -274,6 +280,10 @@ def _other_doubts(
     """Yield the reasons, other than about writes, why the sidecar can't call the cluster ``ok``."""
     if failed_checks:
         yield Doubt(f"These checks have failed with an internal error: {', '.join(sorted(failed_checks))}.")
+    if state.is_member is False:
+        yield Doubt(_NOT_A_MEMBER, NODE_REMOVED.name)
+    elif state.node.id is None and state.configuration is not None:
+        yield Doubt(_MAYBE_NOT_A_MEMBER)
     yield from _unknown_voters(state, verdict, notices)
     # If the sidecar has not seen the cluster healthy, it does not know how old a pending problem is. That
     # problem may have paged long ago, so the status must not be ``ok``.

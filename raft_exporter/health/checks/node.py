@@ -94,6 +94,30 @@ _UNLISTED: Final = replace(
     step="Check the node id of {member}. If it has changed, restore it. If a peers.json had a wrong id, "
     f"stop the server {IF_SAFE}, copy its data to a safe place, empty its directory, {{rejoin}}.",
 )
+_CANT_REJOIN: Final = Cause(
+    "cant_rejoin",
+    "Stop {member}, and copy its data to a safe place. To make it a member again, empty its directory, "
+    "{rejoin}. A join with the old data does nothing.",
+)
+"""The leader's Raft configuration lacks this server. It has no vote, so its stop needs no permission."""
+_OTHER_REGION: Final = Cause(
+    "other_region",
+    f"To make {{member}} a member, stop it {IF_SAFE}, and copy its data to a safe place. Correct its region, "
+    "and let it join with an empty directory: data from another region can overwrite the cluster's data.",
+    "{member} is running in another region.",
+)
+_NEW_IN_OTHER_REGION: Final = Cause(
+    "new_in_other_region",
+    "Check the setting region on {member}. To join that cluster, it needs the same region, and a new start. "
+    "A new region instead needs bootstrap_expect servers of its own.",
+    _NOT_FORMED.summary,
+)
+"""The cause for a server that has never been a member. It may be the first one of a new region."""
+
+
+def in_regions(regions: tuple[str, str]) -> str:
+    """Return the sentence that names a server's region, and that of the cluster."""
+    return f"It is in the region {regions[0]}, and the cluster is in {regions[1]}."
 
 
 def _has_wrong_configuration(inputs: CheckInput) -> bool:
@@ -110,13 +134,19 @@ def _has_wrong_configuration(inputs: CheckInput) -> bool:
 
 def _node_removed(inputs: CheckInput) -> Iterator[Finding]:
     opinion = inputs.state.node.opinion
-    if inputs.voter_input.emptied:
+    regions = inputs.state.recent_opinion(inputs.now).regions
+    if regions and inputs.state.had_data:
+        yield Finding(cause=_OTHER_REGION, detail=in_regions(regions))
+    elif inputs.voter_input.emptied:
         yield Finding(cause=causes.EMPTIED)
+    elif regions:
+        yield Finding(cause=_NEW_IN_OTHER_REGION, detail=in_regions(regions))
     elif inputs.status and opinion.has_no_members:
         expects = f"Its bootstrap_expect is {opinion.expected_voters}." if opinion.expected_voters else ""
         yield Finding(cause=_NOT_FORMED, detail=expects)
     elif inputs.status and inputs.state.is_member is False:
-        yield Finding(cause=_UNLISTED if _has_wrong_configuration(inputs) else None)
+        of_removal = None if inputs.sidecar.profile.rejoins_with_data else _CANT_REJOIN
+        yield Finding(cause=_UNLISTED if _has_wrong_configuration(inputs) else of_removal)
 
 
 NODE_REMOVED: Final = HealthCheck(
@@ -132,7 +162,7 @@ NODE_REMOVED: Final = HealthCheck(
     condition=_node_removed,
     subject=Subject.NODE,
     show_pending=True,
-    causes=(_NOT_FORMED, _UNLISTED, causes.EMPTIED),
+    causes=(_NOT_FORMED, _UNLISTED, _CANT_REJOIN, _OTHER_REGION, _NEW_IN_OTHER_REGION, causes.EMPTIED),
     detection=CheckDetection(ends_with_sidecar=True),
     meaning=CheckMeaning(caused_by_restart=True),
     delivery=CheckDelivery(

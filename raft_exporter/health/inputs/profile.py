@@ -28,6 +28,8 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """A sealed server waits for the unseal keys."""
     takes_any_write: bool = False
     """An operator can always cause a harmless write, so an idle cluster must prove that it stores one."""
+    rejoins_with_data: bool = True
+    """A removed server can become a member again without an empty data directory."""
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."

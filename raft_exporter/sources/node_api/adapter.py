@@ -95,6 +95,12 @@ class Condition(StrEnum):
     NEVER = "no"
 
 
+_NO_MEMBER_HERE: Final = (
+    "no member has an address of this host. If the server was removed, see RaftNotInConfiguration in the "
+    "runbook. If it is a member at another address, as behind NAT, set node.id to its own id"
+)
+
+
 class OptionalHint(str):
     """Advice about a missing permission or setting that only adds details. Nothing fails without it."""
 
@@ -330,9 +336,11 @@ class Adapter(ABC):
         if len(found) == 1:
             self.hints.pop("id", None)
             return found[0]
-        if hosts:
-            ids = ", ".join(server.id for server in hosts)
-            self.hints["id"] = f"can't tell which member this server is: set node.id to one of {ids}"
+        if found:
+            ids = ", ".join(server.id for server in found)
+            self.hints["id"] = f"several members run on this host ({ids}): set node.id to this server's id"
+        elif hosts:
+            self.hints["id"] = _NO_MEMBER_HERE
         return None
 
     async def refusal_of_token(self, api: Api) -> str | None:

@@ -199,6 +199,10 @@ class Agent(Adapter):
     async def _own(self, api: Api) -> OwnServer:
         """Read the agent's own state. NodeError if it is not a server."""
 
+    async def _regions(self, api: Api, *, has_leader: bool) -> tuple[str, str] | None:
+        """Return the server's region and that of its cluster, if the system has regions and they differ."""
+        return None
+
     async def ask(self, api: Api) -> Sequence[Evidence]:
         """Request the state of the agent. NodeError if it does not answer, or is not a server."""
         due, self.leadership = self._changes.begin(), None
@@ -237,6 +241,7 @@ class Agent(Adapter):
         opinion = await self._opinion(api, own, members, status.role)
         if members is None and not leader_address and SELF in self._refused:
             opinion = replace(opinion, has_no_members=await _has_no_peers(api))
+        opinion = replace(opinion, regions=await self._regions(api, has_leader=bool(leader_address)))
         if self._cannot_forward(api, status, received_at):
             opinion = replace(opinion, cannot_forward=True, requests_fail=True)
         status = replace(status, tests_requests=not self._forwarding.is_refused)

@@ -6,13 +6,15 @@ from typing import Annotated, Final
 from msgspec import Meta, Struct, field
 from msgspec.json import Decoder
 
+from raft_exporter.config.schema import NodeConfig
 from raft_exporter.runtime.errors import NodeError
-from raft_exporter.sources.node_api.adapter import WriteRequest, decode, read, successful
+from raft_exporter.sources.node_api.adapter import NO_CONFIG, WriteRequest, decode, read, successful
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.commit_signs import AppliedIndex
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.gossip import GossipMember
 from raft_exporter.sources.node_api.hashicorp_agent import SELF, Agent, ClientAgentError, OwnServer
+from raft_exporter.sources.node_api.nomad_regions import REGIONS, RegionTest
 from raft_exporter.sources.raft_stats import RaftAddress, RaftStats
 
 PUBLIC_KEYS: Final = "/.well-known/jwks.json"
@@ -71,7 +73,7 @@ class NomadAdapter(Agent):
     rotates_identity = True
     kind = "nomad"
     names = ("Nomad",)
-    detection_path = "/v1/regions"
+    detection_path = REGIONS
     api_port = 4646
     variables = (Variables("NOMAD_", "NOMAD_ADDR", "NOMAD_TOKEN"),)
     raft_port = 4647
@@ -97,6 +99,10 @@ class NomadAdapter(Agent):
     commit_sign = AppliedIndex
     gossip_permission = "node:read"
 
+    def __init__(self, node: NodeConfig = NO_CONFIG) -> None:
+        super().__init__(node)
+        self._region_test = RegionTest()
+
     @staticmethod
     def recognizes(answer: object) -> bool:
         """Return whether the answer is a list of regions."""
@@ -108,6 +114,13 @@ class NomadAdapter(Agent):
         if answer.status == 404:
             return None
         return [key.kid for key in decode(PUBLIC_KEYS, successful(PUBLIC_KEYS, answer), _KEYS).keys or ()]
+
+    async def _regions(self, api: Api, *, has_leader: bool) -> tuple[str, str] | None:
+        if has_leader:
+            self._region_test = RegionTest()
+            return None
+        members = {server.address for server in (*self._servers, *self.situation.servers)}
+        return await self._region_test.update(api.without(self.auth_header), members)
 
     async def _own(self, api: Api) -> OwnServer:
         found = await read(api, SELF, _SELF)

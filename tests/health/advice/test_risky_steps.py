@@ -40,6 +40,8 @@ STEPS = {
     "quorum_at_risk": ("the operator can't start the voter", "back, or"),
     "node_removed": ("the operator has read the members", "should be a member. If so"),
     "wrong_configuration": ("the operator knows of the peers.json, and the quorum stays", ALLOWED),
+    "cant_rejoin": ("the leader's Raft configuration lacks it", "To make it a member again"),
+    "other_region": ("the operator wants it as a member, and the quorum stays", ALLOWED),
     "id_twice": ("the operator has compared the ids", "If they match"),
     "bootstrapped": ("the operator knows which side has the data", "the cluster with your data"),
     "recovered": ("the old servers work without it, and a stop deletes nothing", "and copy {its} data"),
@@ -86,7 +88,7 @@ def test_each_step_that_stops_a_member_asks_whether_the_cluster_needs_it():
     }
     blocking_leaders, non_members = (
         {"leader_stalled", "may_lead"},
-        {"node_removed", "bootstrapped", "recovered", "not_joined"},
+        {"node_removed", "cant_rejoin", "bootstrapped", "recovered", "not_joined"},
     )
     assert unasked == blocking_leaders | non_members | {"full_disk", "disk_full", "disk_was_full"}
 

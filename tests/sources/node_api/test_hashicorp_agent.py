@@ -257,7 +257,8 @@ async def test_without_a_token_the_own_server_is_found_by_its_address(
     poll = await system.poll(NO_TOKEN | {PEERS: returns(peers)}, node_id=node_id)
     if own is None:
         assert poll.identity is None
-        assert poll.hints["id"].endswith(f"set node.id to one of {', '.join(peers)}")
+        assert "set node.id" in poll.hints["id"]
+        assert [peer for peer in peers if peer in poll.hints["id"]] == (LOCAL if peers == LOCAL else [])
     else:
         assert poll.identity.id == own
         assert "id" not in poll.hints

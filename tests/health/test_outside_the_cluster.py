@@ -1,0 +1,73 @@
+"""A server runs, but is not a member: it was removed, is in another region, or has never joined."""
+
+import pytest
+
+from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, ServerOpinion
+from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alerts.notifications import worded
+from tests.cluster.story import N1, N2, N3, Story, probe, status
+from tests.health.sidecars import Sidecars
+
+IN_EU = "It is in the region eu, and the cluster is in global."
+
+
+def removed(system):
+    sidecars = Sidecars().configure(profile=profile_of(system))
+    sidecars.leader, sidecars.evidence["n1"] = "n2", [Configuration((N2, N3))]
+    return sidecars
+
+
+def ticket(story):
+    return worded(story.health.findings.firing["node_removed", "n1"].present, story.table, story.sidecar)
+
+
+@pytest.mark.parametrize(
+    ("system", "is_emptied"), [("openbao", True), ("vault", True), ("consul", False), ("nomad", False)]
+)
+def test_only_a_removed_vault_or_openbao_needs_an_empty_directory(system, is_emptied):
+    step = ticket(removed(system).run(65)["n1"]).step
+    assert ("empty its directory" in step, "keep its data" in step) == (is_emptied, not is_emptied)
+
+
+def test_the_step_for_a_removed_openbao_does_not_wait_for_a_command_that_knows_only_members():
+    assert "safe-to-restart" not in ticket(removed("openbao").run(65)["n1"]).step
+
+
+def test_the_status_beside_a_removed_server_is_not_ok_before_its_ticket():
+    assert removed("openbao").run(20)["n1"].verdict().status == "unknown"
+
+
+def test_a_new_sidecar_that_finds_its_server_in_no_member_does_not_report_ok():
+    story = Story.without_node()
+    for second in range(1, 21):
+        evidence = Configuration((N2, N3)), status(Role.UNKNOWN, "n2", None), probe("n2"), probe("n3")
+        story.detect(*evidence, at=float(second))
+        story.health.update(story.table, story.now, story.sidecar)
+    assert "may have been removed" in story.verdict().unknown
+
+
+def test_a_member_that_has_restarted_in_another_region_is_told_both_regions():
+    sidecars = Sidecars()
+    sidecars.leader, sidecars.not_following = "n2", {"n1"}
+    sidecars.evidence["n1"] = [ServerOpinion(regions=("eu", "global"))]
+    found = sidecars.run(65)["n1"].health.findings.firing["node_removed", "n1"].present
+    assert (found.cause.name, found.detail) == ("other_region", IN_EU)
+
+
+def test_a_new_server_in_another_region_may_be_the_first_one_of_that_region():
+    story = Story.without_node()
+    story.take(NodeIdentity("n1", "", 1.0))
+    for second in range(1, 66):
+        opinion = ServerOpinion(has_no_members=True, regions=("eu", "global"))
+        story.detect(status(Role.FOLLOWER, "", None), opinion, at=float(second))
+        story.health.update(story.table, float(second), story.sidecar)
+    found = story.health.findings.firing["node_removed", "n1"].present
+    assert (found.cause.name, found.detail) == ("new_in_other_region", IN_EU)
+
+
+def test_a_server_that_has_missed_its_removal_may_stop_because_it_does_not_vote():
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    sidecars.evidence |= {node: [Configuration((N1, N2))] for node in ("n1", "n2")}
+    advice = sidecars.run(20).advice("n3", "n3")
+    assert (advice.safe, advice.evidence) == (True, "n3 does not vote.")
