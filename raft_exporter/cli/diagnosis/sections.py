@@ -15,6 +15,7 @@ from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
+from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.checks import ABOUT_WRITES
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.templates import for_system
@@ -45,7 +46,8 @@ def answer(
     present = {
         (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
     }
-    yield EffectLine(views[-1])
+    # A healthy cluster is no good news about a server that is outside it.
+    yield EffectLine(own if views[-1].effect == Effect.HEALTHY else views[-1])
     first = next((view for view in reversed(views) if any(problem_texts(view))), None)
     if elsewhere:
         yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"

@@ -19,9 +19,7 @@ from raft_exporter.cli.host_setup.tls_folder import check_folder, folder_warning
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import PLAIN, Unit
 from raft_exporter.sources.certificate_files import names_in
-from tests.cli.host_setup.test_write_probe import NOMAD, OTHER_RULES, WITH_RULE, nomad, planned, run
-
-__all__ = ["nomad"]
+from tests.cli.host_setup.fake_nomad import NOMAD, OTHER_RULES, WITH_RULE, planned, run
 
 
 @pytest.fixture(autouse=True)

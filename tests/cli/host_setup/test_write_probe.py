@@ -14,88 +14,24 @@ from raft_exporter.cli.host_setup.files import Content, old_version
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import Listener
 from raft_exporter.cli.host_setup.processes import LocalServer
-from raft_exporter.cli.host_setup.sidecar_config import configuration_text, with_write_probe
+from raft_exporter.cli.host_setup.sidecar_config import with_write_probe
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.cli.host_setup.write_probe import check_versions, explanation
 from raft_exporter.runtime import units
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import PLAIN
+from tests.cli.host_setup.fake_nomad import (
+    NOMAD,
+    OTHER_RULES,
+    VAULT,
+    WITH_RULE,
+    config_text,
+    planned,
+    run,
+)
 
-NOMAD, VAULT = SERVER_SYSTEMS["nomad"], SERVER_SYSTEMS["vault"]
-WITH_RULE = NOMAD.policy + NOMAD.probe_rule
-OTHER_RULES = 'agent { policy = "read" }'
 NEEDS = "needs the permission write on the variable raft-exporter/probe in the namespace default"
-
-
-def config_text(**options):
-    return configuration_text(
-        cluster="prod",
-        url="http://127.0.0.1:4646",
-        server_name=None,
-        data_dir="",
-        port=19641,
-        database="/var/lib/raft-exporter/raft-exporter.db",
-        files=["node.token"],
-        **options,
-    )
-
-
-class Nomad:
-    def __init__(self):
-        self.rules, self.policies, self.version = NOMAD.policy, ["raft-exporter"], "1.10.0"
-        self.probe_status, self.writes = None, []
-
-    def send(self, method, path, body=None):
-        if method != "GET":
-            self.writes.append(path)
-        if path.startswith("/v1/var/"):
-            return ServerAnswer(self.probe_status or (409 if "variables" in self.rules else 403), "")
-        if path == "/v1/acl/policy/raft-exporter":
-            self.rules = body["Rules"] if body else self.rules
-            return ServerAnswer(404 if self.rules is None else 200, {"Rules": self.rules})
-        answers = {
-            "/v1/status/peers": ["127.0.0.1:4647"],
-            "/v1/agent/self": {"member": {"Tags": {"build": self.version}}},
-            "/v1/agent/members": {"Members": []},
-            "/v1/acl/token/self": {"Policies": self.policies},
-            "/v1/acl/token": {"SecretID": "new"},
-        }
-        return ServerAnswer(200, answers[path])
-
-
-@pytest.fixture
-def nomad(tmp_path, monkeypatch):
-    """The host has a running sidecar without the write probe, and an administrator's token."""
-    server = Nomad()
-    monkeypatch.setattr(ServerConnection, "send", lambda _, *request: server.send(*request))
-    monkeypatch.setattr(units, "ROOT", tmp_path)
-    monkeypatch.setattr("os.environ", {"NOMAD_TOKEN": "administrator"})
-    monkeypatch.setattr(changes, "_systemctl", lambda *_: True)
-    monkeypatch.setattr(
-        changes, "_user", lambda: changes._User(tmp_path.stat().st_uid, tmp_path.stat().st_gid)
-    )
-    PLAIN.config.parent.mkdir(parents=True)
-    PLAIN.config.write_text(config_text())
-    for name in ("node.token", "web.token", "sidecars.secret"):
-        PLAIN.config.with_name(name).write_text(f"{name}\n")
-    return server
-
-
-def planned(token=None, joined=None, system=NOMAD, cluster=None, **options):
-    server = LocalServer(system, (("127.0.0.1", 4646),), "")
-    (found,) = plan.plan_host([server], [system.name], SetupOptions(cluster, token, joined or {}, **options))
-    return found
-
-
-def run(**options):
-    """Make the changes, and return their texts."""
-    found = planned(**options)
-    made = changes.changes_for([found], None)
-    for change in made:
-        change.make()
-    changes.delete_old_versions(found)
-    return [change.text for change in made]
 
 
 def has_key():
