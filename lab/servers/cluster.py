@@ -144,7 +144,7 @@ class Cluster(RaftCluster):
         def is_decided(server):
             """An autopilot can remove a dead server just after its return.
 
-            "A server is removed just after its return" in docs/operations.md describes that.
+            "A server is removed just after its return" in docs/recovery.md describes that.
             """
             return server.applied_index() >= index or self._was_cleaned_up(server)
 

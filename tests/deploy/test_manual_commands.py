@@ -1,4 +1,4 @@
-"""The commands of Kubernetes, Operations, Alerting and Installation, run from the text of these pages.
+"""The commands of Kubernetes, Operations, Recovery, Alerting and Installation, run from their text.
 
 The lab has no Kubernetes. So Helm only renders, and ``kubectl exec`` runs its command beside a real sidecar.
 """
@@ -158,9 +158,9 @@ def test_the_commands_for_a_maintenance_that_ends_in_an_incident(sh, cluster, tm
         lambda: "quorum_lost" in {each.check for each in client.cluster().health.checks},
         PATIENCE,
     )
-    command, _output = block("operations", "recovery-plan").split("\n", 1)
+    command, _output = block("recovery", "recovery-plan").split("\n", 1)
     assert "peers.json" in sh(command)
-    assert "offline" in sh(block("operations", "incident.md"))
+    assert "offline" in sh(block("recovery", "incident.md"))
     assert "quorum is lost" in (tmp_path / "incident.md").read_text()
 
 

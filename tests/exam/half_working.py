@@ -160,7 +160,7 @@ def dead_host_is_replaced(exam):
     cluster, dead, began = exam.cluster, exam.follower(), time.time()
     exam.monitor.keep_a_seed([server for server in cluster.servers if server is not dead])
     # Beside a silent host, Nomad 1.3 can take minutes to promote a server: see "Replace a dead host" in
-    # docs/operations.md. All other servers keep their default stabilization time.
+    # docs/recovery.md. All other servers keep their default stabilization time.
     quick = cluster.kind.quick_promotions if cluster.variant.oldest else {}
     before = cluster.leader().set_autopilot(quick) if quick else None
     words = "is unreachable|may have been replaced"  # the new server can vote before the page

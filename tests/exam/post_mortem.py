@@ -27,7 +27,7 @@ def mistakes(report, history, *, has_probe=False):
     """Yield each long pause that the report lacks, and each blocked time in which writes worked.
 
     If the write probes fail at once, only the next probe shows the repair. So with ``has_probe``, an outage
-    may end one interval of the probes late. Operations states that precision. The probes
+    may end one interval of the probes late. Recovery states that precision. The probes
     follow no redirect, so a write that needs one does not refute them: see docs/development/wrong-reports.md.
     """
     listed, late = _interruptions(report), _ROUNDING + (INTERVAL if has_probe else 0.0)
