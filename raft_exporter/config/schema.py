@@ -540,8 +540,8 @@ class ClusterConfig(Struct, frozen=True):
         | None,
         Meta(
             description="How long a server may be away without a notification, such as '5m'. Outages notify "
-            "at once. It takes effect when all sidecars have it. By default, there is no restart time, and "
-            "the alerts about a missing server wait only for 'policy.join_grace'."
+            "at once. Set the same value on all sidecars, because the shortest one applies. By default, the "
+            "alerts about a missing server wait only for 'policy.join_grace'."
         ),
     ] = None
 

@@ -85,7 +85,7 @@ def test_the_list_of_alerts_has_every_alert_with_its_severity():
 
 def test_operations_names_the_other_alerts_that_an_override_mutes():
     operations = (REPOSITORY / "docs" / "operations.md").read_text()
-    sentence = operations.partition("The member alone does not raise")[2].partition(".")[0]
+    sentence = operations.partition("the override also mutes")[2].partition(".")[0]
     muted = {
         check.alert
         for check in CHECKS
