@@ -36,8 +36,7 @@ By default, they use the sidecar on this host: its Unix socket `{SOCKET}` if you
 `{LOCAL_URL}`. If it requires authentication, set `{TOKEN}`, or `{USER}` and `{PASSWORD}`, in the environment.
 On a host with [several systems](installation.md#several-systems-on-one-host), `--system` selects one.
 `safe-to-restart` and `maintenance` take `--url` several times, for other sidecars of the cluster in case
-one is down. A change at another host's sidecar needs an `https://` URL, because the commands never
-send the token there over plain HTTP.
+one is down. They ask the last one first. A change at another host's sidecar needs an `https://` URL.
 """
 
 
