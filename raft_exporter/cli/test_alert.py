@@ -88,7 +88,10 @@ def test_alert(
     urls = [each for each in alertmanager if each] or _discovered(monitoring, patience)
     managers = Alertmanagers(urls) if urls else None
     if is_early or (managers is not None and managers.have_it()):
-        raise RaftExporterError("the previous test alert has not resolved yet: try again in two minutes")
+        raise RaftExporterError(
+            "the previous test alert has not resolved yet: try again in two minutes. If it stays, check on "
+            "Prometheus' list of targets that it can scrape the sidecars"
+        )
     for error in managers.errors if managers else ():
         show(f"warning: the test continues without an Alertmanager: {error}", err=True)
     for file in monitoring.files_with_recording_rules():

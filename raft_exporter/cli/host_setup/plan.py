@@ -69,7 +69,7 @@ def plan_host(
             refuse_second_secret(plan)
         port_tls.add_to(plan, folder, configs, options)
         if plan.tls and options.tls is False:
-            plan.warnings.append(f"--no-tls has no effect on {unit.name}: its cluster already uses TLS")
+            plan.warnings.append(f"--no-tls has no effect on {unit.name}: see docs/security.md#turn-off-tls")
         plan.warnings += _differences(plan.files)
         taken.add(plan.port)
         plans.append(plan)
@@ -241,7 +241,7 @@ def _without_effect(
     if joined and (unused := ", ".join(sorted(joined.files.keys() - plan.files.paths.keys()))):
         yield f"the join file has {unused}, which {file} does not use"
     if options.write_probe is False and plan.write_probe:
-        yield f"the write probe stays on: to turn it off, set node.api.write_probe to false in {file}"
+        yield f"the write probe stays on: set node.api.write_probe to false in {file}, and restart the unit"
     for kind in options.replace:
         is_own_ca = kind == "ca" and tls_dir == own_folder(plan.unit)
         if not is_own_ca and plan.files.paths.keys().isdisjoint(KINDS[kind]):

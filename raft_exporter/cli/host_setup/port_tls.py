@@ -61,7 +61,7 @@ def choose_folder(
     config, joined = configs.get(unit), options.joined.get(system.name)
     present = _folder_of(unit, config) if config else None
     if config and not options.tls_dir and (present or _uses_https(config)):
-        return present
+        return own_folder(unit) if present and options.replaces_ca(system.name) else present
     if options.tls_dir:
         folder: Path | None = options.tls_dir
     elif options.joined_ca(system.name):
@@ -127,6 +127,11 @@ def add_to(
     is_checked = not is_own and (options.tls_dir or config is None)
     if is_checked:
         _check_supplied(plan, folder, is_in_use=is_in_use)
+    elif not is_own and options.joined_ca(plan.system.name):
+        plan.warnings.append(
+            f"{folder} stays in use, although {JOIN_ORIGIN} has the sidecars' own CA. To use that, add "
+            "--replace ca"
+        )
     if plan.files.is_generated(PASSWORD):
         _refuse_second_password(plan, is_joining=is_joining)
     elif is_checked:
@@ -163,12 +168,12 @@ def _known_authority(plan: SidecarPlan, options: SetupOptions, *, is_in_use: boo
     """
     path, joined = own_folder(plan.unit) / AUTHORITY_FILE, options.joined_ca(plan.system.name)
     given = Authority.parse(Content(joined, JOIN_ORIGIN)) if joined else None
-    is_replaced = "ca" in options.replace
-    if given and (is_replaced or "secrets" in options.replace or not is_in_use or not path.exists()):
+    is_replaced = options.replaces_ca(plan.system.name)
+    if given and (is_replaced or not is_in_use or not path.exists()):
         return given
     if is_replaced and plan.system.name in options.joined:
         raise SetupError("the join file has no CA: leave out --replace ca")
-    if is_replaced and is_in_use:
+    if is_replaced and not plan.config_text:
         return None
     if path.exists():
         stored = Authority.parse(Content(read_text(path), str(path)))

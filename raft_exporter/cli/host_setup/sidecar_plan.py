@@ -49,6 +49,10 @@ class SetupOptions(NamedTuple):
         joined = self.joined.get(system)
         return (joined and joined.ca) or ""
 
+    def replaces_ca(self, system: str) -> bool:
+        """Return whether ``--replace`` asks for another CA. The CA in a join file is one of its secrets."""
+        return "ca" in self.replace or ("secrets" in self.replace and bool(self.joined_ca(system)))
+
     def restart_time_of(self, system: str) -> float | None:
         """Return ``cluster.restart_time`` from the option, or else the join file. None if neither has it."""
         joined = self.joined.get(system)

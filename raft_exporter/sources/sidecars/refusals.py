@@ -41,7 +41,8 @@ HINTS: Final = {
 """How to fix a problem, by reason."""
 CERTIFICATE_HINTS: Final[dict[Sign | None, str]] = {
     Sign.EXPIRED: "its certificate or the CA has expired: raft-exporter doctor there names the file",
-    Sign.OTHER_CA: "its certificate is from a CA that reports.tls.ca_file lacks here",
+    Sign.OTHER_CA: "its certificate is from a CA that reports.tls.ca_file lacks here. If setup has created "
+    "the CA, run it with --join and --replace ca on the host that differs",
     Sign.CERTIFICATE_LACKS_NAME: "its certificate lacks the host of its Raft address, or the name in "
     "reports.tls.server_name",
 }

@@ -2,11 +2,14 @@
 
 import shutil
 from datetime import UTC, datetime
+from pathlib import Path
 
 import pytest
+import trustme
 from click.testing import CliRunner
 from cryptography import x509
 
+from lab.certificates import write_tls_dir
 from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.cli.host_setup import changes, other_hosts, plan, port_tls
@@ -15,7 +18,9 @@ from raft_exporter.cli.host_setup.files import Content
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import Listener
 from raft_exporter.cli.host_setup.own_ca import Authority, own_folder
+from raft_exporter.cli.host_setup.sidecar_plan import own_web_file
 from raft_exporter.cli.host_setup.tls_folder import check_folder, folder_warnings
+from raft_exporter.config import web_file
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import PLAIN, Unit
 from raft_exporter.sources.certificate_files import names_in
@@ -198,6 +203,28 @@ def test_the_ca_is_replaced_only_if_asked(kind, tmp_path):
     run(joined=joined, replace=[kind])
     assert file("ca.crt").read_text() == first
     check_folder(own_folder(PLAIN), ["127.0.0.2"])
+
+
+@pytest.mark.parametrize("kind", ["ca", "secrets"])
+def test_a_host_that_has_joined_with_another_pki_gets_the_ca_of_its_cluster(kind, tmp_path, monkeypatch):
+    monkeypatch.setattr(port_tls, "require_readable", lambda *_: None)
+    run(cluster="prod")
+    joined, ca = join_file(tmp_path), file("ca.crt").read_text()
+    wipe()
+    run(joined=joined, tls_dir=write_tls_dir(tmp_path / "tls", trustme.CA(), "127.0.0.2"))
+    assert "To use that, add --replace ca" in planned(joined=joined).warnings[0]
+    assert run(joined=joined) == []
+    assert run(joined=joined, replace=[kind])[-1] == "restart the unit raft-exporter"
+    assert Path(config.load(PLAIN.config).reports.tls.ca_file).read_text() == ca
+    assert web_file.load(own_web_file(PLAIN)).chain.path == str(file("tls.crt"))
+
+
+def test_a_new_ca_replaces_another_pki(tmp_path, monkeypatch):
+    monkeypatch.setattr(port_tls, "require_readable", lambda *_: None)
+    run(cluster="prod", tls_dir=write_tls_dir(tmp_path / "tls", trustme.CA(), "127.0.0.2"))
+    assert run(tls=True) == []
+    run(replace=["ca"])
+    assert config.load(PLAIN.config).reports.tls.ca_file == str(file("ca.crt"))
 
 
 def test_a_conversion_keeps_the_files_that_prometheus_got_first():
