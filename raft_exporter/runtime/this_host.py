@@ -35,6 +35,14 @@ def is_this_host(host: str) -> bool:
         return False
 
 
+def resolves_here(host: str) -> bool | None:
+    """Return whether the name server gives ``host`` an address of this host. None without an answer."""
+    try:
+        return any(is_this_host(str(address[0])) for *_, address in socket.getaddrinfo(host, 0))
+    except OSError, UnicodeError:
+        return None
+
+
 def is_local_url(url: str) -> bool:
     """Return whether a URL leads to a Unix socket, or to this host."""
     return url.startswith("unix:") or is_this_host(urlsplit(url).hostname or "")

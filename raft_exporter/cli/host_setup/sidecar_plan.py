@@ -1,8 +1,6 @@
 """What the user gives to ``setup``, and what it decides for one sidecar."""
 
-import socket
 from collections.abc import Collection, Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NamedTuple
@@ -19,7 +17,7 @@ from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import ClusterConfig
 from raft_exporter.runtime.errors import SetupError
-from raft_exporter.runtime.this_host import is_this_host
+from raft_exporter.runtime.this_host import is_this_host, resolves_here
 from raft_exporter.runtime.units import Unit
 
 
@@ -132,7 +130,7 @@ class SidecarPlan:
     @property
     def own_hosts(self) -> list[str]:
         """The host of this member's Raft address. Empty behind NAT, where no address belongs to this host."""
-        return [host for host in self.hosts if _leads_here(host)]
+        return [host for host in self.hosts if is_this_host(host) or resolves_here(host)]
 
     @property
     def certificate_names(self) -> list[str]:
@@ -177,14 +175,6 @@ class SidecarPlan:
             True if self.write_probe else UNSET,
             self.tls.authority.text if self.tls and self.tls.authority else UNSET,
         )
-
-
-def _leads_here(host: str) -> bool:
-    with suppress(OSError, UnicodeError):
-        return is_this_host(host) or any(
-            is_this_host(str(each[4][0])) for each in socket.getaddrinfo(host, 0)
-        )
-    return False
 
 
 def own_paths(unit: Unit) -> dict[str, Path]:

@@ -31,6 +31,7 @@ from raft_exporter.sources.http import HttpAnswer
 from raft_exporter.sources.node_api.client import Api
 from raft_exporter.sources.node_api.environment import Variables
 from raft_exporter.sources.node_api.metrics_summary import MetricsSummary
+from raft_exporter.sources.node_api.own_names import OwnNames
 from raft_exporter.sources.node_api.pace import Situation
 from raft_exporter.sources.raft_stats import MAX_SERVERS, is_configuration, parse_go_duration
 
@@ -315,6 +316,7 @@ class Adapter(ABC):
         self._node = node
         self._heartbeat_timeout = node.heartbeat_timeout or self.default_heartbeat_timeout
         self._changes = ChangeFilter()
+        self._own_names = OwnNames()
 
     def _find_own(self, servers: Sequence[Server], own_id: str | None, api_host: str) -> Server | None:
         """Return which of the ``servers`` is this node. If that is unclear, return None and tell ``doctor``.
@@ -331,6 +333,7 @@ class Adapter(ABC):
             [server for server in hosts if server.id == own_id]
             or [server for server, host in real.items() if host == same_host_key(api_host)]
             or [server for server, host in real.items() if is_this_host(host)]
+            or self._with_own_name(real)
             or [server for server in hosts if server.id in everywhere]
         )
         if len(found) == 1:
@@ -342,6 +345,10 @@ class Adapter(ABC):
         elif hosts:
             self.hints["id"] = _NO_MEMBER_HERE
         return None
+
+    def _with_own_name(self, hosts: Mapping[Server, str]) -> list[Server]:
+        names = self._own_names.among(set(hosts.values()))
+        return [server for server, host in hosts.items() if host in names]
 
     async def refusal_of_token(self, api: Api) -> str | None:
         """Request ``whoami_path`` to find out whether the token is valid.
