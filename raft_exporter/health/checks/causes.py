@@ -48,7 +48,7 @@ OLD_ADDRESS: Final = "Give {member} {its} old address back."
 MOVED: Final = Cause(
     "moved",
     f"{OLD_ADDRESS} As a last resort, stop {{it}} {IF_SAFE}. Copy {{its}} data directory to a safe place. "
-    "Then remove {it} from the cluster, and let {it} rejoin with an empty one.",
+    "Remove {it} from the cluster, and let {it} rejoin with an empty one.",
     "{member} {is} running at a new address.",
 )
 FROZEN: Final = Cause(
