@@ -165,7 +165,7 @@ def test_no_plain_sidecar_joins_unnoticed(tmp_path):
         for command, answer in ((JOIN, old_join_file), (f"{consul} --no-tls", "")):
             planned = second.sh(f"{command} --dry-run", answer, **first.variables)
             assert "will serve plain HTTP to anybody" in planned.stderr
-        assert "add --tls-dir" in refusal(second, JOIN, join_file)
+        assert "add --tls-dir" in refusal(second, f"{JOIN} --system consul", join_file)
         issue_from(trustme.CA(), second)
         assert "can't verify" in second.sh(f"{JOIN}{WITH_TLS} --dry-run", join_file).stderr
         issue_from(authority, second)
