@@ -20,7 +20,6 @@ from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.checks.needs import DISK
 from raft_exporter.health.inputs.templates import for_system
-from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.sources.sidecars.refusals import CERTIFICATE_HINTS, HINTS
 from raft_exporter.views.api_responses import Check
 from raft_exporter.views.diagnostics import NO_ANSWER, REFUSES
@@ -129,7 +128,7 @@ def write_probe_elsewhere(plans: Sequence[SidecarPlan], system: str | None) -> I
 
 
 def _other_servers(plans: Sequence[SidecarPlan]) -> str:
-    hosts = sorted({host for plan in plans for host in plan.hosts if not is_this_host(host)})
+    hosts = sorted({host for plan in plans for host in plan.other_hosts})
     return f"the other servers ({', '.join(hosts)})" if hosts else "the other servers"
 
 

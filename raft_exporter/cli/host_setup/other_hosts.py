@@ -8,7 +8,6 @@ from raft_exporter.cli.host_setup.listener import join_address
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
 from raft_exporter.cli.host_sidecars import USUAL_PORTS
 from raft_exporter.runtime.errors import ClientError, SetupError
-from raft_exporter.runtime.this_host import is_this_host
 from raft_exporter.web.client import SidecarClient
 from raft_exporter.web.client_tls import tls_greeting
 
@@ -19,7 +18,7 @@ def refuse_second_secret(plan: SidecarPlan) -> None:
     Call this for a plan with newly generated secrets. The existing sidecar has different secrets, and would
     reject the new sidecar's reports.
     """
-    hosts = [host for host in plan.hosts if not is_this_host(host)]
+    hosts = plan.other_hosts
     with ThreadPoolExecutor() as pool:
         answers = pool.map(lambda host: _has_sidecar(plan, host), hosts)
         found = [host for host, has_one in zip(hosts, answers, strict=True) if has_one]
@@ -35,7 +34,7 @@ def encrypted_sidecars(plan: SidecarPlan, ports: Collection[int]) -> list[str]:
 
     Without the password, ``setup`` can't ask such a sidecar which cluster it belongs to.
     """
-    places = [(host, port) for host in plan.hosts if not is_this_host(host) for port in sorted(ports)]
+    places = [(host, port) for host in plan.other_hosts for port in sorted(ports)]
     with ThreadPoolExecutor() as pool:
         answers = pool.map(lambda place: tls_greeting(*place), places)
         return [join_address(*place) for place, answer in zip(places, answers, strict=True) if answer]

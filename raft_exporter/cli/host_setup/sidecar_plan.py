@@ -133,6 +133,11 @@ class SidecarPlan:
         return [host for host in self.hosts if is_this_host(host) or resolves_here(host)]
 
     @property
+    def other_hosts(self) -> list[str]:
+        """The hosts of the other members, sorted."""
+        return sorted({*self.hosts} - {*self.own_hosts})
+
+    @property
     def certificate_names(self) -> list[str]:
         """The names of which the sidecar's certificate needs one. Behind NAT, those of all members."""
         return [self.shared_name] if self.shared_name else self.own_hosts or self.hosts

@@ -12,11 +12,12 @@ from cryptography import x509
 from lab.certificates import write_tls_dir
 from raft_exporter import config
 from raft_exporter.cli import main
-from raft_exporter.cli.host_setup import changes, other_hosts, plan, port_tls
+from raft_exporter.cli.host_setup import changes, other_hosts, plan, port_tls, sidecar_plan
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.files import Content
 from raft_exporter.cli.host_setup.join_file import join_text, read_join_file
 from raft_exporter.cli.host_setup.listener import Listener
+from raft_exporter.cli.host_setup.next_steps import write_probe_elsewhere
 from raft_exporter.cli.host_setup.own_ca import Authority, own_folder
 from raft_exporter.cli.host_setup.sidecar_plan import own_web_file
 from raft_exporter.cli.host_setup.tls_folder import check_folder, folder_warnings
@@ -150,6 +151,14 @@ def test_a_second_run_reissues_the_certificate_for_a_new_address(nomad):
     assert write.startswith("write tls.key, tls.crt in ")
     assert restart == "restart the unit raft-exporter"
     check_folder(own_folder(PLAIN), ["127.0.0.3"])
+
+
+def test_an_alias_of_this_host_is_in_its_certificate_and_is_no_other_server(nomad, monkeypatch):
+    monkeypatch.setattr(sidecar_plan, "resolves_here", lambda host: host == "nomad-2.example")
+    nomad.peers = ["nomad-1.example:4647", "nomad-2.example:4647"]
+    run(cluster="prod")
+    assert names_in(file("tls.crt").read_bytes())[:2] == ["nomad-2.example", "localhost"]
+    assert "the other servers (nomad-1.example)" in next(write_probe_elsewhere([planned()], None))
 
 
 def test_behind_nat_the_certificate_names_all_members(nomad):
