@@ -72,8 +72,8 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     require("all alerts resolve", lambda: _all_resolved(site, kill), seconds=_TIMEOUT)
     keep("incident-resolved", "\n".join(message(each) for each in _since(site, start)))
     time.sleep(_SETTLES)
-    typed(n1, "raft-exporter bundle --to incident.tar.gz")
-    keep("report", typed(n1, "raft-exporter report incident.tar.gz"))
+    typed(n3, "raft-exporter bundle --to incident.tar.gz")
+    keep("report", site.with_usual_paths(typed(n3, "raft-exporter report incident.tar.gz")))
     return Moments(kill, power_cut, start, power_on, time.time())
 
 
