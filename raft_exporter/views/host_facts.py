@@ -17,8 +17,8 @@ JUST_BEFORE: Final = 300.0
 """What began more than this many seconds before a problem does not count as its cause."""
 _JUST_AFTER: Final = 10.0
 """A change still counts as before a problem if it is this many seconds later, as both times are inexact."""
-_NOTICED_WITHIN: Final = 30.0
-"""Seconds in which the sidecars notice a fault. An error that ended earlier can be of another problem."""
+_NOTICED_WITHIN: Final = 60.0
+"""Seconds in which a fault becomes a problem. An error that ended earlier belongs to another problem."""
 _MOST: Final = 3
 
 
@@ -74,19 +74,18 @@ class HostFacts(Struct, frozen=True):
 def strongest(facts: Iterable[Fact], began: float, ended: float) -> list[Fact]:
     """Return at most three facts for a problem that lasted between two Unix times. Repetitions are joined."""
     during = [each for each in facts if began - JUST_BEFORE <= each.first <= ended + _JUST_AFTER]
+    failures = FactKind.EXIT, FactKind.ERROR
+    during = [each for each in during if each.kind not in failures or each.last >= began - _NOTICED_WITHIN]
     # A change during the problem is usually its repair. It counts only if the server has failed again.
-    failed = max([began, *(each.last for each in during if each.kind is FactKind.EXIT)])
+    failed = max([began + _JUST_AFTER, *(each.last for each in during if each.kind is FactKind.EXIT)])
     joined: dict[str, Fact] = {}
     for fact in sorted(during, key=lambda each: each.first):
-        if fact.kind is not FactKind.CHANGE or fact.first <= failed + _JUST_AFTER:
+        if fact.kind is not FactKind.CHANGE or fact.first <= failed:
             earlier = joined.get(fact.text)
             joined[fact.text] = (
                 replace(earlier, last=fact.last, count=earlier.count + fact.count) if earlier else fact
             )
-    errors = (each for each in joined.values() if each.kind is FactKind.ERROR)
-    earlier_errors = [each for each in errors if each.last < began - _NOTICED_WITHIN]
-    others = [each for each in joined.values() if each not in earlier_errors]
-    return [*_in_turns(others), *_in_turns(earlier_errors)][:_MOST]
+    return _in_turns(joined.values())
 
 
 def _in_turns(facts: Iterable[Fact]) -> list[Fact]:

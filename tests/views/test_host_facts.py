@@ -37,9 +37,13 @@ def fact(kind, text, seconds=0.0, rank=0):
         "unless an exit follows": ([fact(CHANGE, "edit", 60), fact(EXIT, "exit", 70)], ["exit", "edit"]),
         "a change long before it": ([fact(CHANGE, "edit", -301)], []),
         "an error that is as usual": ([replace(FULL, first=0.0)], []),
-        "an error that has ended before it": (
-            [fact(ERROR, "old", -60), fact(STATE, "paused")],
-            ["paused", "old"],
+        "the exit and the error of an earlier incident": (
+            [fact(EXIT, "exit", -120), fact(ERROR, "old", -61), fact(STATE, "paused")],
+            ["paused"],
+        ),
+        "the repair just after the last exit": (
+            [fact(EXIT, "exit", 20), fact(CHANGE, "repair", 26)],
+            ["exit"],
         ),
         "an exit after it": ([fact(EXIT, "exit", 200)], []),
     },

@@ -11,6 +11,8 @@ PHRASES: Final = (
     "clearing log suffix",
     "invalid database",
     "checksum error",
+    # Vault or OpenBao runs without data. With retry_join, its API shows only that it is sealed.
+    "security barrier not initialized",
     # The operating system refuses a write, or lacks a resource.
     "no space left on device",
     "disk quota exceeded",
