@@ -137,6 +137,8 @@ def test_the_page_delivers_a_test_alert(system, host, monkeypatch):
 
     # Step 4 comes early, because Prometheus needs some seconds to find its targets.
     (configuration,) = blocks("yaml")
+    for_tls = re.findall(r"`(\w+)`", re.search(r"leave out the lines (.+) of its scrape job", BY_HAND)[1])
+    configuration = re.sub(rf"(?m)^ +({'|'.join(for_tls)}):.*\n", "", configuration)
     (host.root / "etc/prometheus/prometheus.yml").write_text(host.real(configuration))
     host.run(rules + reload)
     flags = "--config.file=/etc/prometheus/prometheus.yml --storage.tsdb.path=/var/p"
