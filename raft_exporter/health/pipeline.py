@@ -181,7 +181,9 @@ class HealthChecks:
             inputs = self._check_input(state, now)
             self.findings.update(inputs, self.ledger.open)
             self.maintenance.update(inputs)
-            self._dropouts.update(inputs.voter_input, inputs.voters, self.log, state.started_at)
+            self._dropouts.update(
+                inputs.voter_input, inputs.voters, self.log, state.started_at, is_isolated=state.isolated
+            )
             self.absences.update(inputs, self.findings.firing, self.ledger.fired.values())
             inference, stuck_since = self.writes.latest.inference, self._trends.state_machine.stuck_since
             for period in self._meter.update(state, now, inference=inference, stuck_since=stuck_since):

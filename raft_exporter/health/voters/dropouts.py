@@ -70,9 +70,19 @@ class Dropouts:
         self._seen_working: set[str] = set()
 
     def update(
-        self, voter_input: VoterInput, voters: Mapping[str, Voter], log: LogHistory, started_at: float
+        self,
+        voter_input: VoterInput,
+        voters: Mapping[str, Voter],
+        log: LogHistory,
+        started_at: float,
+        *,
+        is_isolated: bool,
     ) -> None:
-        """Record which of the ``voters`` are out of action. This sidecar has run since ``started_at``."""
+        """Record which of the ``voters`` are out of action. This sidecar has run since ``started_at``.
+
+        A sidecar that ``is_isolated`` blames no other voter, so its own one is out of action. Otherwise, an
+        outage in which all sidecars were isolated would leave no gap.
+        """
         now = voter_input.now
         if now - started_at < _FIRST_REPORTS:
             self._inherit(voter_input.reports.values())
@@ -86,11 +96,14 @@ class Dropouts:
         for peer, voter in voters.items():
             member = voter_input.members[peer]
             has_stopped = self._has_stopped(voter_input, member)
+            is_cut_off = is_isolated and peer == voter_input.own_id
             if _is_behind_firewall(voter_input, member, voter):
                 self._add(peer, now, is_restart=False)
             elif has_stopped:
                 self._add(peer, now, is_restart=True)
-            elif _is_out(member, voter) and not self._awaits_election(voter_input, peer, voter):
+            elif is_cut_off or (
+                _is_out(member, voter) and not self._awaits_election(voter_input, peer, voter)
+            ):
                 # A voter that this sidecar has never seen working may be starting, like the sidecar itself.
                 may_start = peer == voter_input.own_id or peer in log.returning or member.detected.down
                 is_starting = may_start and peer not in self._seen_working

@@ -46,12 +46,12 @@ class Watched:
             members=self.members, thresholds=LIMITS, reports={}, sealed=(), own_id="n1", leader_since=NEVER
         )
 
-    def play(self, seconds, voter=WORKS):
+    def play(self, seconds, voter=WORKS, *, is_isolated=False):
         """``voter`` is the standing of n3, or None if n3 is no voter."""
         for _ in range(seconds):
             self.input.now = self.now = self.now + 1
             voters = {"n1": WORKS, "n2": WORKS} | ({"n3": voter} if voter else {})
-            self.dropouts.update(self.input, voters, self, 100)
+            self.dropouts.update(self.input, voters, self, 100, is_isolated=is_isolated)
         return self
 
     def stop(self, peer="n3"):
@@ -69,6 +69,13 @@ def test_a_gap_is_a_restart_only_if_the_server_has_stopped():
     assert Watched().play(10).play(5, LOST).play(5).gaps == [(115, DROPOUT)]
     assert Watched().play(10).stop().play(30, LOST).play(5).gaps == [(140, RESTART)]
     assert Watched().play(10).play(5, LOST).stop().play(1, LOST).gaps == [(116, RESTART)]
+
+
+def test_an_isolated_sidecar_records_a_dropout_of_its_own_voter_only():
+    watched = Watched().play(10)
+    watched.input.own_id = "n3"
+    assert watched.play(5, is_isolated=True).play(5).gaps == [(115, DROPOUT)]
+    assert {row.peer for row in watched.dropouts.report(watched.now)} == {"n3"}
 
 
 def test_a_sealed_server_counts_as_stopped():
