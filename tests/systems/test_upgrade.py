@@ -1,5 +1,6 @@
 """An upgrade from the last release and its rollback, host by host, on a secured Vault under systemd."""
 
+import json
 import shutil
 
 import pytest
@@ -23,6 +24,10 @@ def install(host, package, version):
     require(
         f"{host.name} runs {version}", lambda: f'"{version}"' in host.sh("raft-exporter status --json").stdout
     )
+
+
+def events_on(host):
+    return [json.loads(line) for line in host.run("raft-exporter events --json --limit 1000").splitlines()]
 
 
 def heard(receiver):
@@ -59,9 +64,11 @@ def test_a_server_that_dies_during_the_upgrade_pages_once_and_a_host_can_roll_ba
             server.start()
             cluster.unseal([server])
             require("the page resolves", lambda: len(heard(receiver)) > 1, seconds=300)
-            events = first.run("raft-exporter events --json --limit 1000")
+            events = events_on(first)
             install(first, released, LAST_RELEASE)
-            assert first.run("raft-exporter events --json --limit 1000").startswith(events)
+            # The release prints each event, without the fields that are new in this version.
+            for event, as_released in zip(events, events_on(first)[: len(events)], strict=True):
+                assert event | as_released == event
             within(SETTLED, lambda: len(heard(receiver)) > 2)
 
         assert heard(receiver) == [("pager", "RaftQuorumAtRisk", state) for state in ("firing", "resolved")]
