@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
+from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, SidecarPaused, Sign
 from raft_exporter.config.profiles import profile_of
 from tests.cluster.story import refused
 from tests.health.faults import FAILS
@@ -54,6 +54,16 @@ def test_an_idle_cluster_needs_one_write():
     for node in NODES:
         cluster.status[node]["applied_index"] = cluster.logs[node] = cluster.logs[node] + 1
     assert cluster.run(10).released() == {*NODES}
+
+
+def test_a_pause_of_a_sidecar_ends_its_proofs_because_it_can_hide_a_restart():
+    cluster = serving()
+    cluster.writes = False
+    assert cluster.run(2).advice("n1", "n2").safe
+    cluster["n3"].take(SidecarPaused())
+    assert "n3 has not stored and applied" in cluster.run(3).advice("n1", "n2").reasons[0]
+    cluster.writes = True
+    assert cluster.run(3).advice("n1", "n2").safe
 
 
 def test_a_follower_whose_disk_hangs_in_an_idle_cluster_misses_that_write():
