@@ -193,7 +193,8 @@ class Trends:
         own, status = state.own, state.recent_status(now)
         is_stopped = state.is_own_node_sealed(now) or state.is_api_closed
         self.proofs.add_stop(now if is_stopped or own is None else own.stopped_at)
-        self.proofs.add_stop(state.resumed_at)  # the server may have restarted while the sidecar was paused
+        # A pause of the sidecar can hide a restart of its server. The end of an isolation counts too.
+        self.proofs.add_stop(state.resumed_at)
         self.proofs.add_probe(sidecar.write_probe, now)
         if own is not None and status is not None:
             self.proofs.add_status(status, state.node, own, self.state_machine.stuck_since or now)

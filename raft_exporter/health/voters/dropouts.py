@@ -80,8 +80,8 @@ class Dropouts:
     ) -> None:
         """Record which of the ``voters`` are out of action. This sidecar has run since ``started_at``.
 
-        A sidecar that ``is_isolated`` blames no other voter, so its own one is out of action. Otherwise, an
-        outage in which all sidecars were isolated would leave no gap.
+        If this sidecar ``is_isolated``, it can't judge the other voters, and records a gap for its own voter.
+        Without that rule, an outage in which all sidecars were isolated would leave no gap.
         """
         now = voter_input.now
         if now - started_at < _FIRST_REPORTS:
