@@ -91,7 +91,7 @@ _NOT_FORMED: Final = Cause(
 _UNLISTED: Final = replace(
     causes.UNLISTED,
     name="wrong_configuration",
-    step="Check the node id of {member}. If it has changed, restore it. If a peers.json had a wrong id, "
+    step="Check the node id of {member}, and undo any change of it. After a peers.json with a wrong id, "
     f"stop the server {IF_SAFE}, copy its data to a safe place, empty its directory, {{rejoin}}.",
 )
 _CANT_REJOIN: Final = Cause(
@@ -158,7 +158,7 @@ NODE_REMOVED: Final = HealthCheck(
     summary="{member} is running, but is not a member of the cluster.",
     solved="{member} was not a member of the cluster.",
     step="Check whether {member} should be a member. If so, let it rejoin, and keep its data: without it, a "
-    "server in bootstrap mode starts a second cluster. If not, or after a recovery without it, stop it.",
+    "server in bootstrap mode starts a second cluster. Otherwise, or after a recovery without it, stop it.",
     condition=_node_removed,
     subject=Subject.NODE,
     show_pending=True,
@@ -332,7 +332,7 @@ _SOURCES: Final = {"node": "the server's API", "observer": "the observer", "tele
 KNOWS_REMOVAL: Final = Cause(
     "removed",
     f"Stop the server only {IF_SAFE}: it may still vote. Then copy its data directory to a safe place. "
-    "If it should be a member, empty the directory, {rejoin}.",
+    "To make it a member again, empty the directory, {rejoin}.",
     "{member} was removed from the cluster.",
 )
 _NOT_INITIALIZED: Final = Cause(

@@ -51,7 +51,7 @@ MEANINGS: Final = {
         failure=Failure.MEMBERSHIP,
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
         step=f"Stop {{one}} {IF_SAFE}. Copy its data to a safe place. "
-        "If it is a peer, {remove_peer}. To keep it, empty its directory, {rejoin}.",
+        "Then {remove_peer}. To keep it, empty its directory, {rejoin}.",
     ),
     Sign.NOT_JOINED: Meaning(
         failure=Failure.MEMBERSHIP,

@@ -120,14 +120,11 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
 
 
 def test_a_first_step_has_at_most_one_condition():
-    """A server outside the cluster has more: only a person knows whether it should be a member."""
-    outside = {"removed", "wrong_configuration", "node_removed"}
     story = Sidecars()["n1"]
     steps = {
         of_cause(story, check, cause, profile).step
         for check in CHECKS
         for cause in (None, *check.causes)
-        if (cause or check).name not in outside
         for profile in PROFILES.values()
     }
     steps |= {each.step for fault in INCIDENTS.values() for each in incident(**fault)}
