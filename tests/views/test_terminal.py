@@ -229,6 +229,14 @@ def test_ignored_member_shows_its_detected_state_and_reason():
     assert "n1: override ignore by eve, expires in 1m00s (test)" in " ".join(lines)
 
 
+@pytest.mark.parametrize("reserved", [False, True])
+def test_a_maintenance_is_shown_as_one_with_its_end_and_its_reservation(reserved):
+    maintenance = OverrideView("ignore", "kernel", "eve", 600.0, until_online=True)
+    shown = " ".join(text(view(member(override=maintenance, reserved=reserved))).splitlines())
+    assert "n1: maintenance by eve, expires in 10m00s (kernel)" in shown
+    assert ("The next restart is reserved for n1." in shown) == reserved
+
+
 def test_an_online_member_that_does_not_count_has_its_cause():
     assert "n1 receives no log entries" in text(view(member(cause="receives no log entries")))
 

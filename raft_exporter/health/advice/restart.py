@@ -223,12 +223,16 @@ class _Restart(RestartQuestion):
         if self._is_next(waiting):
             return
         for other in waiting:
-            if other != self.peer:
-                override = self.state.overrides.get(other)
-                what = f"({override.state}): {override.reason}" if override else "at another sidecar"
-                yield f"{self.state.name_of(other)} has an override {what}."
-                if override and override.until_online:
-                    yield "That maintenance ends by itself, about 20 s after its server is back."
+            if other == self.peer:
+                continue
+            name, override = self.state.name_of(other), self.state.overrides.get(other)
+            if override is None:
+                yield f"{name} has an override at another sidecar."
+            elif override.until_online:
+                yield f"{name} is in maintenance: {override.reason}."
+                yield "That maintenance ends by itself, about 20 s after its server is back."
+            else:
+                yield f"{name} has an override ({override.state}): {override.reason}."
 
     def _is_next(self, waiting: Sequence[str]) -> bool:
         """Return whether it is ``peer``'s turn to restart.

@@ -138,12 +138,15 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
         if member.restored:
             yield Text(f"{name}: state from before this sidecar restarted, not confirmed yet", "yellow")
         if (override := member.override or member.muted_by) is not None:
+            kind = "maintenance" if override.until_online else f"override {override.state}"
             yield Text(
-                f"{name}: override {override.state} by {override.author}, expires in "
+                f"{name}: {kind} by {override.author}, expires in "
                 f"{duration(override.expires_in_seconds)} ({override.reason}); "
                 f"detected state: {member.judged_state} ({REASONS[member.reason]})",
                 "bold",
             )
+        if member.reserved:
+            yield Text(f"The next restart is reserved for {name}. Do not restart another server.", "bold")
 
 
 def full_ids(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
