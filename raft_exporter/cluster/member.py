@@ -168,6 +168,8 @@ class Member:
 
         It is shown, but is not evidence.
         """
+        self._stalled_before_restart = False
+        """Whether :meth:`had_stalled` was true before this sidecar restarted, until the member is online."""
         self._reset(now, contact_at=NEVER)
 
     def _reset(self, now: float, contact_at: float) -> None:
@@ -297,7 +299,16 @@ class Member:
         """When the oldest of the member's last four failures began, or :data:`NEVER` without a failure."""
         return min(list(self._failures)[-_FLAPPING:], default=NEVER)
 
-    def remember(self, now: float) -> RememberedMember:
+    def had_stalled(self, thresholds: Thresholds) -> bool:
+        """Return whether the member's main loop hung while its process ran, and has not worked since.
+
+        A main loop also pauses briefly during a normal shutdown. So the hang counts only if it has lasted for
+        ``gone_after`` seconds.
+        """
+        has_lasted = NEVER < self.evidence.stalled_since <= self.heard_at - thresholds.gone_after
+        return has_lasted or self._stalled_before_restart
+
+    def remember(self, thresholds: Thresholds, now: float) -> RememberedMember:
         """Return what is stored for the next start of the sidecar."""
         return RememberedMember(
             server=self.server,
@@ -312,6 +323,7 @@ class Member:
             is_replaced=self.is_replaced,
             port_answered=self.port_answered,
             has_sidecar=self.has_sidecar,
+            had_stalled=self.had_stalled(thresholds),
         )
 
     def restore(self, remembered: RememberedMember, age: float, now: float) -> None:
@@ -334,7 +346,7 @@ class Member:
             down=offline or remembered.down,
             restored=offline,
         )
-        self.is_replaced = remembered.is_replaced
+        self.is_replaced, self._stalled_before_restart = remembered.is_replaced, remembered.had_stalled
         # A database of an earlier version lacks the times of the failures, and has only the flag
         # ``flapping``.
         failures = remembered.failures or (0.0,) * _FLAPPING * remembered.flapping
@@ -581,7 +593,8 @@ class Member:
             evidence.stalled_since = now
         if self.detected.state is before.state:
             return None
-        self.is_replaced &= self.detected.state is not State.ONLINE
+        if self.detected.state is State.ONLINE:
+            self.is_replaced = self._stalled_before_restart = False
         # A member that goes from the state ``recovering`` back to ``offline`` is still in the same failure,
         # which is counted once.
         if (before.state, self.detected.state) != (State.RECOVERING, State.OFFLINE):

@@ -36,6 +36,8 @@ class RememberedMember(Struct, frozen=True):
     has_sidecar: bool = False
     leaderless_for: float | None = None
     """Only for the sidecar's own node: the seconds since it last had a leader. None before version 0.8.0."""
+    had_stalled: bool = False
+    """Whether the member's main loop had hung, and has not worked since."""
 
     @property
     def has_answered(self) -> bool:

@@ -337,7 +337,7 @@ class ClusterState:
         """Return what is stored for the next start of the sidecar."""
         members = tuple(
             replace(
-                member.remember(now),
+                member.remember(self.thresholds, now),
                 mutes=self.mutes.remember(peer, now),
                 leaderless_for=age(self.node.had_leader_at, now) if member is self.own else None,
             )

@@ -103,6 +103,33 @@ def test_the_page_after_the_kill_does_not_ask_for_a_restart(after_the_kill):
     assert not [step for step in steps if "restart it" in step or step.startswith("Start")]
 
 
+def killed_after_a_stall():
+    sidecars = hung_leader()
+    sidecars.dead, sidecars.evidence["n1"], sidecars.leader, sidecars.writes = {"n1"}, [], "n2", True
+    return sidecars.run(30)
+
+
+def causes_of_pages(sidecars):
+    return {each.cause.name for verdict in sidecars.verdicts() for each in verdict.problems if each.pages}
+
+
+@pytest.mark.parametrize("restarted", [["n1"], ["n2"], ["n1", "n2", "n3"], ["n2", "n2"]], ids=" ".join)
+def test_a_restarted_sidecar_still_knows_that_the_dead_server_had_stalled(restarted):
+    sidecars = killed_after_a_stall()
+    for node in restarted:
+        sidecars.restart(node, store=True).run(2)
+    assert causes_of_pages(sidecars.run(30)) == {"stopped_after_stall"}
+
+
+def test_a_stall_before_a_restart_of_the_sidecars_ends_when_the_server_is_back():
+    sidecars = killed_after_a_stall()
+    for node in sidecars.stories:
+        sidecars.restart(node, store=True)
+    sidecars.run(10).dead = set()
+    sidecars.run(90).dead = {"n1"}
+    assert causes_of_pages(sidecars.run(30)) == {"refused"}
+
+
 def test_a_main_loop_that_pauses_during_a_shutdown_is_no_hung_disk():
     sidecars = Handshakes()
     sidecars.evidence["n3"] = WORKS

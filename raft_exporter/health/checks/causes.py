@@ -360,13 +360,9 @@ def by_reason(inputs: CheckInput, peer: str) -> Cause | None:
 
     A member whose main loop hung before its process ended or froze gets the cause ``STOPPED_AFTER_STALL``.
     The usual advice would be to start or restart the member, but its disk must be repaired first.
-
-    A main loop also pauses briefly during a normal shutdown. So the hang counts only if it has lasted for
-    ``gone_after`` seconds.
     """
     member = inputs.state.members[peer]
-    cause, stalled_since = _BY_REASON.get(member.detected.reason), member.evidence.stalled_since
-    had_stalled = NEVER < stalled_since <= member.heard_at - inputs.state.thresholds.gone_after
+    cause, had_stalled = _BY_REASON.get(member.detected.reason), member.had_stalled(inputs.state.thresholds)
     return STOPPED_AFTER_STALL if had_stalled and cause in {REFUSED, FROZEN} else cause
 
 
