@@ -101,7 +101,7 @@ class ClusterState:
         self.isolated = False
         """Whether this node reaches no majority of the voters."""
         self.remaining_members: frozenset[str] | None = None
-        """The cluster's members, if other sidecars report that this node was removed without noticing it.
+        """The cluster's members, if other sidecars report that this node was removed, and it has no leader.
 
         None in any other case.
         """
@@ -392,7 +392,7 @@ class ClusterState:
 
     @property
     def was_removed(self) -> bool:
-        """Whether the reports show that the cluster has removed this node without the node noticing."""
+        """Whether the reports show that the cluster has removed this node, which has no leader."""
         return self.remaining_members is not None
 
     @property
@@ -710,19 +710,29 @@ class ClusterState:
         If another sidecar's node has a leader, that node's Raft configuration is up to date. This node was
         removed if it is missing there. If no reporting node has a leader, ``departures.py`` looks for the
         newest configuration in the reports.
+
+        A removed node may have received its own removal as its last entry. Its list of members never changes
+        again, so its sidecar must not judge the cluster by that list either.
         """
-        own = self.own
-        if own is None or self._has_leader(now):
+        own = self.node.id
+        if (self.own is None and not self._has_left) or self._has_leader(now):
             return
         reports = (received.report for received in self.reports.credible(self.thresholds, now).values())
         led = [report for report in reports if report.has_leader]
         current = (report.configuration for report in led if report.configuration)
         if members := frozenset(server.id for configuration in current for server in configuration.servers):
-            self.remaining_members = None if own.server.id in members else members
+            self.remaining_members = None if own in members else members
         elif not led and (departed := self._departed_by_reports(now)):
-            if own.server.id in departed:
+            if own in departed:
                 self.remaining_members = frozenset(self.members.keys() - departed)
             self._drop_departed(departed & self._other_voters, now)
+
+    @property
+    def _has_left(self) -> bool:
+        """Whether no member has this node's id or its address. A member at that address is an earlier id."""
+        return self.is_member is False and all(
+            member.server.address != self.node.address for member in self.members.values()
+        )
 
     def _departed_by_reports(self, now: float) -> set[str]:
         """Return the voters that are missing from a newer configuration in any recent report.

@@ -5,6 +5,7 @@ import pytest
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.health.alerts.status import REMOVED
 from tests.cluster.story import N1, N2, N3, Story, probe, status
 from tests.health.sidecars import Sidecars
 
@@ -71,3 +72,31 @@ def test_a_server_that_has_missed_its_removal_may_stop_because_it_does_not_vote(
     sidecars.evidence |= {node: [Configuration((N1, N2))] for node in ("n1", "n2")}
     advice = sidecars.run(20).advice("n3", "n3")
     assert (advice.safe, advice.evidence) == (True, "n3 does not vote.")
+
+
+def removed_without_a_leader():
+    """As on OpenBao, the last entry of n4 is its own removal. It keeps that configuration for good."""
+    sidecars = Sidecars(4).configure(profile=profile_of("openbao"))
+    sidecars.evidence = {node: [Configuration((N1, N2, N3))] for node in sidecars.stories}
+    sidecars.run(2).not_following = {"n4"}
+    return sidecars.run(65)
+
+
+def test_the_sidecar_of_a_removed_server_does_not_judge_the_cluster_by_its_last_members():
+    sidecars = removed_without_a_leader()
+    sidecars.dead, sidecars.evidence["n1"] = {"n3"}, [Configuration((N1, N2))]
+    sidecars.evidence["n2"] = sidecars.evidence["n1"]
+    health = sidecars.run(30).view("n4").health
+    assert (health.effect, health.unknown) == ("unknown", REMOVED)
+    assert [each.check for each in health.checks] == ["node_removed"]
+
+
+def test_the_sidecar_of_a_removed_server_allows_no_restart_of_a_member():
+    assert removed_without_a_leader().advice("n4", "n2").reasons == (REMOVED,)
+
+
+def test_a_server_with_a_new_id_at_the_address_of_a_member_was_not_removed():
+    sidecars = Sidecars()
+    sidecars.not_following, sidecars.evidence["n3"] = {"n3"}, [NodeIdentity("new", N3.address, 1.0)]
+    state = sidecars.run(20)["n3"].table
+    assert (state.is_member, state.was_removed) == (False, False)
