@@ -148,6 +148,8 @@ class History:
     """When a sidecar was restarted without its database."""
     stopped_sidecars: list[Span] = field(default_factory=list)
     """The times in which a sidecar was stopped as a further fault."""
+    lone_sidecars: list[Span] = field(default_factory=list)
+    """The times in which only this server had a sidecar, and Prometheus had no other target."""
     unnoticed_repairs: list[Span] = field(default_factory=list)
     """The first seconds of working writes after an outage, if a known limit keeps them from the sidecars."""
     revoked_tokens: list[Span] = field(default_factory=list)

@@ -45,6 +45,7 @@ def needless(history, away):
     ``away`` are the times in which a server was stopped or impaired, or in which writes through it failed.
     """
     sent = [each for each in history.alerts if each.notified < inf and not is_of_several_steps(history, each)]
+    sent = [each for each in sent if not _misses_other_sidecars(history, each)]
     for alert in sent:
         step = history.step_at(alert.began)
         spans = (*away, *history.broken_links, *history.unreachable)
@@ -73,6 +74,12 @@ def needless(history, away):
 def is_of_several_steps(history, alert):
     """Return whether an alert fires only because the steps follow each other so closely."""
     return alert.name in COUNTING and adds_up_steps(history, alert)
+
+
+def _misses_other_sidecars(history, alert):
+    """The only sidecar of a cluster can't see through TLS. No repair of a server ends that fault."""
+    lone = (each.name for each in history.lone_sidecars if each.overlaps(alert.began, alert.began))
+    return alert.name == "RaftStateUnknown" and alert.member in lone
 
 
 def _is_of_routine_work(history, step, alert, faults):

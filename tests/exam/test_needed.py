@@ -200,6 +200,20 @@ def test_a_sidecar_that_stops_during_an_incident_may_have_its_own_ticket(stopped
     assert [each.rule for each in violations(record, 200)] == broken
 
 
+@examples(
+    "lone, broken",
+    {
+        "the only sidecar": ([Span("n2", 10, 290)], []),
+        "the others have started": ([Span("n2", 10, 200)], [Rule.NOT_AFTER_THE_REPAIR]),
+        "another sidecar was the only one": ([Span("n3", 10, 290)], [Rule.NOT_AFTER_THE_REPAIR]),
+    },
+)
+def test_the_only_sidecar_may_report_after_a_repair_that_it_cannot_see_the_members(lone, broken):
+    alerts = [about("n2", "RaftStateUnknown", 250)]
+    record = history(routine=False, absences=DOWN, alerts=alerts, lone_sidecars=lone)
+    assert [each.rule for each in violations(record, 300)] == broken
+
+
 @examples("revoked, broken", {"revoked": ([Span("n1", 100, 170)], []), "valid": ([], [Rule.ONLY_ONCE])})
 def test_a_token_that_is_revoked_during_an_incident_may_have_its_own_ticket(revoked, broken):
     alerts = [about("n1", OFFLINE, 80), about("n1", "RaftTokenRefused", 160)]

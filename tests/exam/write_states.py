@@ -375,7 +375,7 @@ def only_sidecar_on_follower(exam):
     others = [each for each in cluster.servers if each is not server]
     exam.say(f"only {server.name} has a sidecar")
     exam.monitor.scrape_only([cluster.sidecars[server.id].address])
-    with recorded(exam.history.stopped_sidecars, others):
+    with recorded(exam.history.stopped_sidecars, others), recorded(exam.history.lone_sidecars, [server]):
         for other in others:
             cluster.sidecars[other.id].stop()
         cluster.replace_sidecar(server)
