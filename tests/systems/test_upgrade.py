@@ -16,6 +16,8 @@ pytestmark = [pytest.mark.part("year"), pytest.mark.usefixtures("namespaces")]
 
 SETTLED = 90.0
 """Seconds in which a ticket would arrive: a minute for its check, and Alertmanager's wait."""
+NEW_FIELDS = {"alerts", "last_run"}
+"""The fields of an event that the last release does not know."""
 
 
 def install(host, package, version):
@@ -66,9 +68,8 @@ def test_a_server_that_dies_during_the_upgrade_pages_once_and_a_host_can_roll_ba
             require("the page resolves", lambda: len(heard(receiver)) > 1, seconds=300)
             events = events_on(first)
             install(first, released, LAST_RELEASE)
-            # The release prints each event, without the fields that are new in this version.
-            for event, as_released in zip(events, events_on(first)[: len(events)], strict=True):
-                assert event | as_released == event
+            known = [{key: each[key] for key in each.keys() - NEW_FIELDS} for each in events]
+            assert events_on(first)[: len(events)] == known
             within(SETTLED, lambda: len(heard(receiver)) > 2)
 
         assert heard(receiver) == [("pager", "RaftQuorumAtRisk", state) for state in ("firing", "resolved")]
