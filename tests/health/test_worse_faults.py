@@ -12,7 +12,7 @@ from raft_exporter.cluster.evidence import (
     TelemetryHeard,
 )
 from raft_exporter.cluster.states import Reason, State
-from tests.cluster.story import examples
+from tests.cluster.story import examples, unreachable
 from tests.health.sidecars import Sidecars
 
 WORKS = [TelemetryHeard(main_loop=MainLoopWorked())]
@@ -119,6 +119,12 @@ def test_a_restarted_sidecar_still_knows_that_the_dead_server_had_stalled(restar
     for node in restarted:
         sidecars.restart(node, store=True).run(2)
     assert causes_of_pages(sidecars.run(30)) == {"stopped_after_stall"}
+
+
+def test_a_restarted_sidecar_knows_of_the_stall_before_its_probes_show_anything():
+    sidecars = killed_after_a_stall()
+    sidecars.blocked["n1", "n1"] = unreachable
+    assert causes_of_pages(sidecars.restart("n1", store=True).run(4)) == {"stopped_after_stall"}
 
 
 def test_a_stall_before_a_restart_of_the_sidecars_ends_when_the_server_is_back():

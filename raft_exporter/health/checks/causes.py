@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.cluster.states import NEVER, Reason, State
+from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import CHECK_VOLUME, MEANINGS, NO_INIT, Failure, signs_of
@@ -363,7 +363,7 @@ def by_reason(inputs: CheckInput, peer: str) -> Cause | None:
     """
     member = inputs.state.members[peer]
     cause, had_stalled = _BY_REASON.get(member.detected.reason), member.had_stalled(inputs.state.thresholds)
-    return STOPPED_AFTER_STALL if had_stalled and cause in {REFUSED, FROZEN} else cause
+    return STOPPED_AFTER_STALL if had_stalled and cause is not HOST_SILENT else cause
 
 
 def new_address(inputs: CheckInput, peer: str) -> str:
