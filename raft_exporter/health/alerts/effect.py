@@ -45,12 +45,19 @@ EFFECT_NUMBERS: Final = {
 
 
 def effect_of(
-    verdict: Verdict, notices: Notices, in_maintenance: Set[str], *, doubts_writes: bool, has_doubt: bool
+    verdict: Verdict,
+    notices: Notices,
+    in_maintenance: Set[str],
+    vacant: Set[str],
+    *,
+    doubts_writes: bool,
+    has_doubt: bool,
 ) -> Effect:
     """Return the worst effect of any problem. Muted and pending problems count, although they do not notify.
 
-    ``in_maintenance`` are the members with a maintenance. ``doubts_writes`` is whether the sidecar can't tell
-    if writes work. ``has_doubt`` is whether it lacks any proof that the cluster is healthy.
+    ``in_maintenance`` are the members with a maintenance, and ``vacant`` the voters that have left without a
+    replacement. ``doubts_writes`` is whether the sidecar can't tell if writes work. ``has_doubt`` is whether
+    it lacks any proof that the cluster is healthy.
     """
     if verdict.writes.work is False:
         return Effect.WRITES_BLOCKED
@@ -58,9 +65,10 @@ def effect_of(
         return Effect.UNKNOWN
     problems = (each for each in (*notices.problems, *notices.pending) if each.check is not TEST_ALERT)
     effects = (_of_problem(problem, verdict, in_maintenance) for problem in problems)
-    return min(
-        effects, key=EFFECT_NUMBERS.__getitem__, default=Effect.UNKNOWN if has_doubt else Effect.HEALTHY
-    )
+    # A server that leaves the cluster when it stops causes no problem at first, but its seat is vacant.
+    is_away = not in_maintenance.isdisjoint(vacant)
+    calm = Effect.UNKNOWN if has_doubt else Effect.RESTARTING if is_away else Effect.HEALTHY
+    return min(effects, key=EFFECT_NUMBERS.__getitem__, default=calm)
 
 
 def _of_problem(problem: Problem, verdict: Verdict, in_maintenance: Set[str]) -> Effect:

@@ -143,7 +143,10 @@ def status_of(
     else:
         word = UNKNOWN if doubt else OK
     planned = {override.peer for override in all_overrides(state, now) if override.until_online}
-    effect = effect_of(verdict, notices, planned, doubts_writes=bool(about_writes), has_doubt=bool(doubt))
+    vacant = state.roster.vacancies.keys()
+    effect = effect_of(
+        verdict, notices, planned, vacant, doubts_writes=bool(about_writes), has_doubt=bool(doubt)
+    )
     text, check = doubt or Doubt()
     return HealthStatus(word, Doubt(for_system(text, sidecar.instance), check), effect)
 

@@ -2,10 +2,11 @@
 
 import pytest
 
+from raft_exporter.cluster.evidence import Configuration
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.views.problems import problem_texts
-from tests.cluster.story import unanswered
+from tests.cluster.story import N1, N2, unanswered
 from tests.health.sidecars import Sidecars
 
 
@@ -49,6 +50,14 @@ def test_an_override_hides_no_effect_but_a_maintenance_is_a_restart(size, effect
     assert effects(sidecars.run(2)) == {effect}
     sidecars.maintain("n3", at="n1")
     assert effects(sidecars.run(2)) == {"restarting"}
+
+
+def test_a_server_that_leaves_the_cluster_in_its_maintenance_is_restarting():
+    sidecars = Sidecars()
+    sidecars.run(8).maintain("n3", at="n1")
+    sidecars.run(2).evidence |= {node: [Configuration((N1, N2))] for node in ("n1", "n2")}
+    sidecars.run(1).dead = sidecars.stopped = {"n3"}
+    assert effects(sidecars.run(20)) == {"restarting"}
 
 
 def test_a_sidecar_that_is_alone_or_has_failed_does_not_know_the_effect():
