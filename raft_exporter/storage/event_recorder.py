@@ -82,9 +82,9 @@ class EventRecorder:
         self._record([self._of_member(state, state.members[peer], now, sealed=True) for peer in new])
 
     def record_addresses(self, state: ClusterState, now: float) -> None:
-        """Record each member whose address has changed."""
-        before = self._addresses
-        self._addresses = {peer: member.server.address for peer, member in state.members.items()}
+        """Record each member whose address has changed. Learning an address is no change."""
+        before, servers = self._addresses, (member.server for member in state.members.values())
+        self._addresses = {server.id: server.address for server in servers if server.address}
         moved = ((peer, new) for peer, new in self._addresses.items() if before.get(peer, new) != new)
         self._record([self._of_member(state, state.members[peer], now, address=new) for peer, new in moved])
 

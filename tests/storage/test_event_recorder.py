@@ -53,7 +53,7 @@ def test_a_cleared_check_names_the_check_that_replaced_it(replacement, expected)
 
 def test_a_new_address_is_one_event():
     sidecar = Sidecar()
-    for now, address in enumerate(("old:1", "new:1", "new:1"), 1):
+    for now, address in enumerate(("", "old:1", "new:1", "new:1"), 1):
         sidecar.state.adopt(sidecar.state.thresholds, [Server("n2", address)], now)
         sidecar.recorder.record_addresses(sidecar.state, now)
     (event,) = map(Event.of, sidecar.events())
