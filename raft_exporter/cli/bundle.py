@@ -70,7 +70,7 @@ def _of_host(client: SidecarClient) -> dict[str, bytes]:
     except ClientError:  # the same request has failed for the sidecar's files, and is reported there
         return {}
     if found and found.log_since is None:
-        show("Can't read the server log in the journal. That needs root.", err=True)
+        show("Can't read the server log in the journal. That needs root, and a systemd unit.", err=True)
     return {HOST: msgspec.json.encode(found)} if found else {}
 
 

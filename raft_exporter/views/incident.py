@@ -224,21 +224,25 @@ def _other_problems(
 ) -> Iterator[str]:
     """Yield a list of the problems that began apart from the ``described`` outages, and that have facts.
 
-    Those with an alert come first, and then the latest.
+    Those with an alert come first, and then the latest. A problem of one member gets only its host's facts.
     """
     spans = [each.span for each in described]
     lines = []
     for problem in sorted(problems, key=lambda each: (each.alerted is None, -each.began)):
         began, ended = problem.began, problem.span[1]
         is_described = any(start - SAME <= began <= end for start, end in spans)
-        if problem.raised.check == TEST_ALERT.name or is_described or not _has_facts(hosts, began, ended):
+        member = problem.raised.name or problem.raised.peer
+        involved = {member: hosts[member]} if member in hosts else hosts
+        # A ticket can be open for days. The facts of a later incident are not its cause.
+        last = min([ended, *(max(began, start - JUST_BEFORE) for start, _ in spans if start > began)])
+        if problem.raised.check == TEST_ALERT.name or is_described or not _has_facts(involved, began, last):
             continue
         spans.append((began, ended))
         lines.append(
             f"- A problem began at {local_time(began)}, and lasted for {_lasted(began, ended, until)}."
         )
         lines.append(f"  - Cause: {escaped(_summary(problem, until))}")
-        lines += _of_hosts(hosts, began, ended)
+        lines += _of_hosts(involved, began, last)
         if len(spans) == len(described) + _LONGEST:
             break
     if lines:

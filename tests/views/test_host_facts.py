@@ -110,3 +110,17 @@ def test_a_problem_without_an_outage_has_its_facts_once():
     }
     text = impact({"n3": HostFacts((fact(EXIT, "OOM kill", -2),), 0.0)}, events, is_blocked=False)
     assert text.count(f"  - Cause: n3 is down.\n    - On n3, at {short_time(BEGAN - 2)}: OOM kill\n") == 1
+
+
+@examples(
+    "host, at, is_listed",
+    {
+        "its own host": ("n2", 98.0, True),
+        "another host": ("n3", 98.0, False),
+        "the exit of a later outage": ("n2", BEGAN - 2, False),
+    },
+)
+def test_an_old_ticket_gets_only_the_facts_of_its_member_and_its_time(host, at, is_listed):
+    ticket = {"n2": problem("disk_full_soon", "n2 is running out of disk space.", 100.0, 8000.0, "n2")}
+    hosts = {"n2": None, "n3": None, host: HostFacts((fact(EXIT, "OOM kill", at - BEGAN),), 0.0)}
+    assert ("OOM kill" in impact(hosts, HUNG | ticket).partition("Other problems:")[2]) is is_listed
