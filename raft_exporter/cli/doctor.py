@@ -100,7 +100,9 @@ def doctor(
     found = [*checkup.checks, *(snapshot_checks(context) if server and not elsewhere else ())]
     checks = [replace(each, hint=for_system(each.hint, client.system)) for each in found]
     has_problem = diagnosis.has_problem
-    verdict = [*_verdict(checks, checkup.network, has_problem=has_problem)]
+    # Beside a server that is no member, the other failures follow from the first one.
+    most = 1 if is_brief and context.is_no_member else len(checks)
+    verdict = [*_verdict(checks, checkup.network, most, has_problem=has_problem)]
     verdict += _summary(checks, has_problem=has_problem) if is_brief else []
     details = [] if is_brief else [*_other_checks(checks)]
     if context.has_lost_data:
@@ -160,12 +162,14 @@ def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bo
     return pod.log_command(server.host, namespace) if namespace else []
 
 
-def _verdict(checks: Sequence[Check], network: str, *, has_problem: bool) -> Section:
+def _verdict(checks: Sequence[Check], network: str, most: int, *, has_problem: bool) -> Section:
+    """Return the first ``most`` checks that fail, or else a line that says that the sidecar works."""
     # During a problem, only the problem and the facts about this host are bold.
     style = "" if has_problem else "bold"
     warning = [Styled(network, "yellow")] if network else []
     if failed := [each for each in checks if each.ok is False]:
-        return [Styled("Fix this:", style), checks_table(failed), *warning]
+        rest = [f"Further checks that fail: {len(failed) - most}."] if len(failed) > most else []
+        return [Styled("Fix this:", style), checks_table(failed[:most]), *rest, *warning]
     text = "The sidecar itself works." if has_problem else "The sidecar works. No check fails."
     return [Styled(text, style), *warning]
 

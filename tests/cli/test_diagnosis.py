@@ -104,13 +104,17 @@ def doctor(requests_mock, tmp_path, monkeypatch):
         works=False,
         checks=(),
         health=HEALTHY,
+        members=(),
         **server,
     ):
         server = {"host": socket.gethostname(), "command": "vault server", "container": "vault"} | server
         answer(requests_mock, "checkup", {"checks": checks, "server" if works else "troubled": server})
         answer(requests_mock, "health", health)
         answer(requests_mock, "events", Events(entries=tuple(events), latest=0))
-        requests_mock.get(f"{API}/cluster", status_code=404)
+        if members:
+            answer(requests_mock, "cluster", cluster(*members))
+        else:
+            requests_mock.get(f"{API}/cluster", status_code=404)
         pairs = (each if isinstance(each, tuple) else (each, "77") for each in messages)
         files = {
             "systemctl": '#!/bin/sh\n/bin/cat "$0.out"\n',
@@ -650,6 +654,24 @@ def test_the_errors_of_a_full_audit_volume_stand_directly_below_the_problem(doct
         'the server log has "failed to audit" (at least 3 times)',
     ]
     assert len(lines) < 40
+
+
+@examples(
+    "is_sealed, logged_ago, warns",
+    {
+        "without data": (True, 2, True),
+        "it has its data again": (True, 40, False),
+        "unsealed": (False, 2, False),
+    },
+)
+def test_a_sealed_server_that_logs_its_lack_of_data_needs_its_volume_first(
+    doctor, monkeypatch, is_sealed, logged_ago, warns
+):
+    clock = SimpleNamespace(time=lambda: time.time() - 120 + logged_ago)
+    monkeypatch.setattr("raft_exporter.cli.diagnosis.evidence.time", clock)
+    own = replace(member("n3"), own=True, sealed=is_sealed)
+    lines = doctor("[INFO]  core: security barrier not initialized", health=outage(120.0), members=[own])
+    assert lines[lines.index("First step:") + 1].startswith("  This server runs without data") is warns
 
 
 def test_an_outage_stands_once(doctor):

@@ -3,8 +3,10 @@
 import os
 import re
 import socket
+import sys
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import msgspec
 import pytest
@@ -100,16 +102,18 @@ def test_the_table_of_systems_is_complete(adapter):
     assert all(cells)
 
 
-def beside(requests_mock, monkeypatch, health, **node):
+def beside(requests_mock, monkeypatch, health, checks=(), **node):
     """Return the output beside the server n1. Its sidecar knows those of n2 and n3."""
     monkeypatch.setattr("raft_exporter.cli.doctor.pod_namespace", lambda: "prod")
     view = cluster(replace(member("n1"), own=True), member("n2"), member("n3"))
     answer(requests_mock, "cluster", replace(view, node=replace(view.node, id="n1", **node)))
     groups = [{"targets": [f"{peer}:19641"], "labels": {"__meta_raft_peer": peer}} for peer in ("n2", "n3")]
     requests_mock.get(f"{URL}/sd", json=groups)
-    answer(requests_mock, "checkup", {"checks": [], "troubled": {"host": socket.gethostname()}})
+    answer(requests_mock, "checkup", {"checks": checks, "troubled": {"host": socket.gethostname()}})
     answer(requests_mock, "health", health)
-    return printed("doctor", "--no-log").splitlines()
+    result = run("doctor", "--no-log")
+    assert (result.exit_code, result.stderr) == (int(bool(checks)), "")
+    return result.stdout.splitlines()
 
 
 REMOVED = HealthView("unknown", (), "The cluster has removed this node.", effect="unknown")
@@ -145,6 +149,35 @@ def test_beside_a_removed_server_it_does_not_begin_with_the_healthy_cluster(requ
     requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(healthy))
     lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
     assert (lines[0], "no problem" in lines) == ("? Unknown", True)
+
+
+OTHER_REGION = replace(
+    REMOVED, checks=(replace(offline_check("n1"), check="node_removed", action="Correct its region."),)
+)
+
+
+@pytest.mark.parametrize(("writes", "first"), [(True, "Correct its region."), (False, "Start n1.")])
+def test_the_reason_why_this_server_is_no_member_comes_first_unless_writes_fail(
+    requests_mock, monkeypatch, writes, first
+):
+    of_members = replace(N1_IS_DOWN, writes=writes)
+    requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(of_members))
+    text = " ".join(beside(requests_mock, monkeypatch, OTHER_REGION, removed=True))
+    steps = re.findall(r"Correct its region\.|Start n1\.", text)
+    assert (len(steps), steps[0]) == (2, first)
+
+
+@pytest.mark.parametrize(("is_terminal", "shown"), [(True, ["node"]), (False, ["node", "API", "probe"])])
+def test_one_screen_has_only_the_first_failure_beside_a_server_that_is_no_member(
+    requests_mock, monkeypatch, is_terminal, shown
+):
+    stdout = SimpleNamespace(isatty=lambda: is_terminal)
+    monkeypatch.setattr("raft_exporter.cli.doctor.sys", SimpleNamespace(stdout=stdout, exit=sys.exit))
+    requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(N1_IS_DOWN))
+    failing = [check(name, False) for name in ("node", "API", "probe")]
+    lines = beside(requests_mock, monkeypatch, OTHER_REGION, failing, removed=True)
+    assert [line.split()[1] for line in lines if line.startswith("FAIL")] == shown
+    assert ("Further checks that fail: 2." in lines) is is_terminal
 
 
 def test_the_changes_begin_an_hour_before_the_problem_that_another_sidecar_reports(

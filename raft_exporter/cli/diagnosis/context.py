@@ -17,6 +17,7 @@ from raft_exporter.cli.other_systems import health_of
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.alerts.status import UNKNOWN
+from raft_exporter.health.checks.node import NODE_REMOVED
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.storage import database
@@ -56,11 +57,19 @@ class ClusterContext(NamedTuple):
 
     load: str = ""
     """The line about the leader's load, while writes are slow or fail."""
+    caution: str = ""
+    """What the reader must do before the first step, because of a fact that only ``doctor`` has."""
 
     @property
     def healths(self) -> list[HealthView]:
         """The health from this sidecar, followed by another sidecar's health if ``elsewhere`` is set."""
         return [self.health, self.elsewhere.health] if self.elsewhere else [self.health]
+
+    @property
+    def is_no_member(self) -> bool:
+        """Whether another sidecar judges the cluster, and this one reports why its server is no member."""
+        is_reported = any(each.check == NODE_REMOVED.name for each in self.health.checks)
+        return is_reported and self.elsewhere is not None
 
     @property
     def has_lost_data(self) -> bool:

@@ -15,6 +15,7 @@ from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.journal_log import journal_log
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
 from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
+from raft_exporter.cli.diagnosis.phrases import NO_DATA
 from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, lines_without_problem, process_lines
 from raft_exporter.cli.diagnosis.screen import FEWEST_FOR_LOG
 from raft_exporter.cli.diagnosis.service import HostService
@@ -38,6 +39,12 @@ _UNLISTED: Final = (
     "Check its node id, and any peers.json that it started with."
 )
 """A Vault without a leader does not report its Raft configuration, so its sidecar can't know this."""
+_BEFORE_UNSEAL: Final = (
+    "This server runs without data, and an unseal joins it with an empty directory. So first check that its "
+    "volume is mounted. After a fix, restart it."
+)
+_STILL_LOGGED: Final = 15.0
+"""Seconds within which a server without data repeats its phrase. Each poll of the sidecar causes one."""
 
 
 class Diagnosis:
@@ -134,7 +141,8 @@ class Diagnosis:
         load = [self._context.load] if self._context.load and not self._is_starting else []
         states = (text for text in self._states() if text not in texts)
         notes = (*states, *self._disk_use, *self._of_pod, *load, *self._pressure)
-        problems = sections.answer(self._context, system, self._now, facts_section(strong), is_brief=is_brief)
+        context = self._context._replace(caution=_BEFORE_UNSEAL if self._is_sealed_without_data() else "")
+        problems = sections.answer(context, system, self._now, facts_section(strong), is_brief=is_brief)
         return [*problems, *map(Paragraph, notes)]
 
     def facts(self) -> list[Fact]:
@@ -144,6 +152,11 @@ class Diagnosis:
             *(Fact(FactKind.STATE, text, self._now, self._now) for text in self._states()),
             *(self.log.excerpt.phrases if self.log and not self.log.is_mixed else ()),
         ]
+
+    def _is_sealed_without_data(self) -> bool:
+        is_sealed = any(each.own and each.sealed for each in self._context.members)
+        recent = (each.text for each in self.facts() if self._now - each.last < _STILL_LOGGED)
+        return is_sealed and NO_DATA in recent
 
     def _strongest(self) -> list[Fact]:
         """Return the facts that stand below the problem. If its start is unknown, the last hour counts."""

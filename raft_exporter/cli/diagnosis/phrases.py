@@ -6,13 +6,15 @@ from typing import Final
 from raft_exporter.cli.diagnosis.log_formats import Line
 from raft_exporter.views.host_facts import JUST_BEFORE, Fact, FactKind
 
+NO_DATA: Final = "security barrier not initialized"
+"""Vault or OpenBao runs without data. With ``retry_join``, its API shows only that it is sealed."""
+
 PHRASES: Final = (
     # hashicorp/raft and BoltDB: the data is replaced or damaged.
     "clearing log suffix",
     "invalid database",
     "checksum error",
-    # Vault or OpenBao runs without data. With retry_join, its API shows only that it is sealed.
-    "security barrier not initialized",
+    NO_DATA,
     # The operating system refuses a write, or lacks a resource.
     "no space left on device",
     "disk quota exceeded",

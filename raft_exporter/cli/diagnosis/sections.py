@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from rich.console import RenderableType
 
 from raft_exporter.cli.diagnosis import pod
-from raft_exporter.cli.diagnosis.context import ClusterContext
+from raft_exporter.cli.diagnosis.context import ClusterContext, OtherSidecar
 from raft_exporter.cli.diagnosis.own_steps import without_self_references
 from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
@@ -49,13 +49,15 @@ def answer(
     # A healthy cluster is no good news about a server that is outside it.
     yield EffectLine(own if views[-1].effect == Effect.HEALTHY else views[-1])
     first = next((view for view in reversed(views) if any(problem_texts(view))), None)
-    if elsewhere:
-        yield f"This sidecar can't judge the cluster. {elsewhere.name}'s sidecar reports:"
-        yield from (
-            _problems(elsewhere.health, context, facts) if first is elsewhere.health else ["no problem"]
-        )
-        yield "This sidecar reports:"
-    yield from _problems(own, context, facts if first is own else ())
+    if elsewhere and context.is_no_member and elsewhere.health.writes is not False:
+        # The members only miss a voter. This sidecar knows why, and its failed writes follow from that.
+        yield from _problems(replace(own, failed_writes=None, unknown=""), context, facts)
+        yield from _of_other_sidecar(elsewhere, context, None)
+    else:
+        if elsewhere:
+            yield from _of_other_sidecar(elsewhere, context, facts)
+            yield "This sidecar reports:"
+        yield from _problems(own, context, facts if first is own else None)
     has_problem = any(view.checks or view.confirming or view.suspected for view in views)
     recent = (
         [] if is_brief and has_problem else [each for each in past if (each.check, each.peer) not in present]
@@ -77,6 +79,13 @@ def answer(
         yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
 
 
+def _of_other_sidecar(
+    other: OtherSidecar, context: ClusterContext, facts: Sequence[RenderableType] | None
+) -> Iterator[RenderableType]:
+    yield f"This sidecar can't judge the cluster. {other.name}'s sidecar reports:"
+    yield from _problems(other.health, context, facts) if any(problem_texts(other.health)) else ["no problem"]
+
+
 def _lost_data(context: ClusterContext, facts: Sequence[RenderableType]) -> Iterator[RenderableType]:
     """Yield only the problem of the lost data. The steps of the others can destroy what is left."""
     health = next(filter(data_losses, context.healths))
@@ -85,16 +94,23 @@ def _lost_data(context: ClusterContext, facts: Sequence[RenderableType]) -> Iter
 
 
 def _problems(
-    health: HealthView, context: ClusterContext, facts: Sequence[RenderableType]
+    health: HealthView, context: ClusterContext, facts: Sequence[RenderableType] | None
 ) -> list[RenderableType]:
-    """Return the problems with their steps. The ``facts`` stand between the first problem and its step."""
+    """Return the problems with their steps. The ``facts`` stand between the first problem and its step.
+
+    ``facts`` is None if other problems come before these.
+    """
     health = _outage_once(health)
     if context.own_names:
         others = {each.name for each in context.members if not each.own}
         health = without_self_references(health, context.own_names - others, others)
     parts = [*problems(health)]
+    if facts is None:
+        return [*parts]
     has_step = any(each.step for each in islice(problem_texts(health), 1))
-    return [*parts[:1], *facts, *["First step:"] * bool(facts and has_step), *parts[1:]]
+    caution = [Paragraph(context.caution, indented=True)] if context.caution else []
+    title = ["First step:"] if caution or (facts and has_step) else []
+    return [*parts[:1], *facts, *title, *caution, *parts[1:]]
 
 
 def _outage_once(health: HealthView) -> HealthView:
