@@ -29,10 +29,13 @@ from raft_exporter.sources.telemetry.main_loop import MainLoop, Signs
 _SECONDS: Final = 10.0
 """The length of one interval of go-metrics, in seconds."""
 _RETRY: Final = 60.0
+"""The usual pause after a failed request, in seconds."""
+_FIRST_RETRY: Final = 2 * _SECONDS
 _LONGEST_RETRY: Final = 3600.0
-"""The usual and the longest pause after a failed request, in seconds.
+"""The first and the longest pause after the status 500, in seconds.
 
-The pause doubles with each status 500, because Consul logs an error for each request while a metric is NaN.
+Consul fails while a metric is NaN. That is so in its first interval, which it serves for up to 20 s. The
+pause doubles with each further failure, because Consul logs an error for each request.
 """
 _AFTER_TIMEOUT: Final = (1.0, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0)
 """The pauses, in seconds, after the first, second and each further timeout in a row.
@@ -174,7 +177,7 @@ class Intervals:
         """The request whose answer has not been used yet, and the time at which it was sent."""
         self._timestamp = ""
         self._had_hung_leader = False
-        self._retry, self._timeouts = _RETRY, 0
+        self._retry, self._timeouts = _FIRST_RETRY, 0
         self._asked_at = self._ended_at = self._due = self._hurry_until = NEVER
         self._ended_by = float("inf")
         """The latest time at which the last 10 s interval of the server's metrics can have ended."""
@@ -187,7 +190,7 @@ class Intervals:
         takes two intervals instead of one.
         """
         self._due, self._hurry_until = NEVER, now + _TAKEOVER
-        self._retry, self._timeouts = _RETRY, 0
+        self._retry, self._timeouts = _FIRST_RETRY, 0
 
     async def ask(self, api: Api, path: str, now: float, *, is_needed: bool = True) -> list[Evidence]:
         """Request the last 10 s of metrics if that is due, and return their evidence.
@@ -213,7 +216,7 @@ class Intervals:
         if isinstance(answer, _Failure):
             self._pause(now, answer)
             return []
-        self._retry, self._timeouts = _RETRY, 0
+        self._retry, self._timeouts = _FIRST_RETRY, 0
         return self._add(answer, sent_at, now)
 
     def _add(self, interval: _Interval, sent_at: float, now: float) -> list[Evidence]:
@@ -243,9 +246,10 @@ class Intervals:
         if failure is _Failure.TIMEOUT and self._timeouts < len(_AFTER_TIMEOUT):
             self._due = now + _AFTER_TIMEOUT[self._timeouts]
             self._timeouts += 1
+        elif now >= self._hurry_until and failure is _Failure.LOGGED:
+            self._due, self._retry = now + self._retry, min(2 * self._retry, _LONGEST_RETRY)
         elif now >= self._hurry_until:
-            self._due = now + self._retry
-            self._retry = min(2 * self._retry, _LONGEST_RETRY) if failure is _Failure.LOGGED else _RETRY
+            self._due, self._retry = now + _RETRY, _FIRST_RETRY
 
     def _of_main_loop(self, interval: _Interval, age: float) -> list[Evidence]:
         hung_before, self._had_hung_leader = self._had_hung_leader, interval.has_hung_leader

@@ -192,7 +192,15 @@ async def test_an_endpoint_that_logs_an_error_each_time_gets_fewer_and_fewer_req
     )
     for now in range(0, 3600, 10):
         await intervals.ask(api, "/metrics", now)
-    assert len(api.requests) == len([0, 60, 180, 420, 900, 1860])
+    assert len(api.requests) == len([0, 20, 60, 140, 300, 620, 1260, 2540])
+
+
+async def test_a_new_consul_whose_first_interval_has_a_nan_shows_its_main_loop_within_30_seconds():
+    intervals, found = Intervals(), []
+    for now in range(31):
+        answer = HttpAnswer(500, "text/plain", b"NaN") if now < 20 else interval(now // 10, **HEALTHY)
+        found += await intervals.ask(Direct({"/metrics": answer}), "/metrics", now)
+    assert any(isinstance(each, MainLoopWorked) for each in found)
 
 
 async def test_nothing_is_requested_while_the_telemetry_shows_the_main_loop():
