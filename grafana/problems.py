@@ -47,7 +47,8 @@ def _classified(rows: str) -> str:
 
 
 def _of_verdict() -> str:
-    main = promql.problems()
+    """Return the open alerts. Those whose problem has ended are listed only if no problem goes on."""
+    main = f"""{promql.problems(f'raft_step!="{LAST_STEP}"')} or on (cluster) {promql.problems()}"""
     rows = _classified(f"topk by (cluster, raft_check, raft_peer) (1, {main})")
     rows = copied(rows, "raft_title", "problem")
     rows = f'label_replace({rows}, "ended", "Ended: ", "raft_step", "{LAST_STEP}")'

@@ -18,6 +18,7 @@ from grafana.states import (
     UNKNOWN_WRITES,
 )
 from lab.programs import find
+from raft_exporter.health.alerts.series import LAST_STEP
 from raft_exporter.health.checks import BY_NAME
 from tests.grafana.promtool import Answer, evaluate
 from tests.grafana.queries import load, queries
@@ -232,6 +233,20 @@ def test_a_problem_has_the_text_and_the_whole_step_of_the_sidecar_that_knows_mos
             "runbook": "raftpeeroffline",
         }
     ]
+
+
+@pytest.mark.parametrize(
+    ("checks", "shown"), [((), ["Ended: n3 is down."]), ((("quorum_lost", ""),), [])], ids=["over", "worse"]
+)
+def test_an_ended_problem_is_listed_only_if_no_other_one_goes_on(ask, checks, shown):
+    ended = of_n1(
+        "raft_cluster_alert",
+        'raft_check="quorum_at_risk", raft_severity="critical", raft_section="raftquorumatrisk", '
+        f'raft_title="n3 is down.", raft_step="{LAST_STEP}"',
+    )
+    rows = ask.problems(Cluster("orders", checks=checks, values={ended: 4.05}))
+    assert len(rows) == 1
+    assert [row["problem"].splitlines()[0] for row in rows if row["runbook"] == "raftquorumatrisk"] == shown
 
 
 def test_each_open_alert_has_one_row(ask):
