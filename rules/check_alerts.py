@@ -38,6 +38,9 @@ last_over_time({problem}[{page_range}s]) >= 2"""
 _UNLESS_REPAIRED: Final = """
 # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
 unless on (cluster, namespace) raft_cluster_repair >= {repair}
+# The old sample does not begin the alert again when that repair expires.
+unless on (cluster, namespace)
+(max_over_time(raft_cluster_repair[{range}s]) >= {repair} unless on (cluster, namespace) {firing})
 or
 ({problem} >= 2 and time() - timestamp({problem}) < 75)"""
 
@@ -279,6 +282,7 @@ def _condition(check: HealthCheck, matchers: str) -> str:
         repair=repair,
         page_range=PAGE_RANGE,
         ticket_range=TICKET_RANGE,
+        range=PAGE_RANGE if is_page else TICKET_RANGE,
         resolution=f'raft_cluster_alert{{raft_check="{check.name}", raft_resolution!=""}}',
         problem=f'raft_cluster_alert{{raft_check="{check.name}"{matchers}}}',
         firing=_firing(check),

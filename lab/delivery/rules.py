@@ -64,6 +64,8 @@ class Prometheus:
         self._latest: dict[Labels, RaisedAlert] = {}
         self._targets: dict[str, Scrape] = {}
         self._samples: dict[tuple[str, Series], tuple[float, float]] = {}
+        self._repaired_at: dict[int, float] = {}
+        """When each value of ``raft_cluster_repair`` was last scraped."""
         self._down: set[str] = set()
         self._unseen_at: dict[str, float] = {}
         self._is_cluster_unseen = False
@@ -75,6 +77,7 @@ class Prometheus:
         self._down = self._down - {node} if scrape else self._down | {node}
         self._targets[node] = scrape = scrape or Scrape(0, {})
         self._samples |= {(node, series): (now, weight) for series, weight in scrape.weights.items()}
+        self._repaired_at[scrape.repair] = now
 
     def evaluate(self, severity: Severity, now: float) -> Iterator[Post]:
         """Evaluate the group of the pages, or that of the tickets."""
@@ -155,7 +158,7 @@ class Prometheus:
             (weight, series)
             for (node, series), (at, weight) in self._samples.items()
             if weight and BY_NAME[series.check].severity is severity
-            if self._matches(series, weight, now - at, self._targets[node])
+            if self._matches(series, weight, now - at, self._targets[node], now)
         ]
         for worsened in (
             ("", "true") if severity is Severity.CRITICAL and self._witness < _HAS_VERDICT else ()
@@ -168,11 +171,20 @@ class Prometheus:
     def _witness(self) -> float:
         return max((scrape.witness for scrape in self._targets.values()), default=0)
 
-    def _matches(self, series: Series, weight: float, age: float, target: Scrape) -> bool:
+    def _is_repaired(self, check: HealthCheck, now: float) -> bool:
+        """Return whether a repair makes the rule of a check ignore old samples."""
+        if (ending := ending_repair(check)) is None:
+            return False
+        if any(each.repair >= ending for each in self._targets.values()):
+            return True
+        recent = (value for value, at in self._repaired_at.items() if now - at < _RANGE[check.severity])
+        is_firing = any(each.alertname == check.alert and self._fires(each) for each in self._latest)
+        return max(recent, default=0) >= ending and not is_firing
+
+    def _matches(self, series: Series, weight: float, age: float, target: Scrape, now: float) -> bool:
         """Return whether the last sample of a series matches the rule of its check."""
         check, fires = BY_NAME[series.check], self._fires(series.labels)
-        ending, is_present = ending_repair(check), series in target.weights
-        is_repaired = ending is not None and any(each.repair >= ending for each in self._targets.values())
+        is_present, is_repaired = series in target.weights, self._is_repaired(check, now)
         is_kept = age < _RANGE[check.severity] and check is not QUORUM_LOST and not is_repaired
         brings_resolution = is_present and fires and bool(series.texts.resolution)
         judges = (each for each in self._targets.values() if each.witness >= _HAS_VERDICT)

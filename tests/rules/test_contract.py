@@ -50,11 +50,11 @@ def test_a_rule_can_be_copied_out_of_the_file():
 
 
 def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair():
-    join = re.compile(r" on \([^)]*\)(?! raft_cluster_repair)")
+    repair = re.compile(r"unless on \(cluster, namespace\)\s+(\(max_over_time\()?raft_cluster_repair.*")
     raising = {
         check.alert: ALERTS[check.alert].source["expr"].split("# A lost scrape")[0] for check in CHECKS
     }
-    joined = {alert for alert, expression in raising.items() if join.search(expression)}
+    joined = {alert for alert, expression in raising.items() if " on (" in repair.sub("", expression)}
     with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftNodeIsolated"}
     of_blind_sidecars = {"RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown"}
     assert joined == with_suspicions | of_blind_sidecars | {"RaftQuorumAtRisk", "RaftVotersMissing"}

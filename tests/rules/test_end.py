@@ -7,6 +7,7 @@ import pytest
 from lab.delivery.exports import Scrape, Series, Texts
 from lab.delivery.rules import Prometheus
 from raft_exporter.health.alerts.witness import Witness
+from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Severity
 from tests.rules.scenario import Scenario, other
 
@@ -32,6 +33,18 @@ def test_a_repair_ends_only_the_consequences_that_a_silent_sidecar_has_reported(
     cluster.stop("n3", range(20, NEVER))
     cluster.set("n2", "raft_cluster_repair", {40: repair})
     scenario.firing(45, "RaftDiskFull", "RaftSealFailing", *firing)
+    run(scenario)
+
+
+@pytest.mark.parametrize("check", ["voters_missing", "no_leader", "quorum_at_risk"])
+def test_the_last_sample_of_a_removed_host_does_not_begin_an_alert_again_when_a_repair_expires(run, check):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.report(check, n3=1)
+    cluster.stop("n3", range(20, NEVER))
+    cluster.set("n2", "raft_cluster_repair", {0: 2, 100: None})
+    scenario.firing(15, BY_NAME[check].alert)
+    scenario.query(130, f'ALERTS{{check="{check}"}}', {})
     run(scenario)
 
 

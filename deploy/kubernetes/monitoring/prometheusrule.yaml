@@ -489,6 +489,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[210s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNoLeader", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="no_leader"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="no_leader"}) < 75)
             or
@@ -541,6 +544,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[210s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftLeaderStalled", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="leader_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_stalled"}) < 75)
           )
@@ -586,6 +592,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[210s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftLeaderUnresponsive", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="leader_unresponsive"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unresponsive"}) < 75)
           )
@@ -631,6 +640,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[210s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftApplyStalled", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="apply_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="apply_stalled"}) < 75)
           )
@@ -676,6 +688,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[210s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftLeaderDeposed", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="leader_deposed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_deposed"}) < 75)
           )
@@ -720,6 +735,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 2
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[210s]) >= 2 unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="quorum_at_risk"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="quorum_at_risk"}) < 75)
               or
@@ -853,6 +871,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="peer_offline"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftPeerOffline", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="peer_offline"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_offline"}) < 75)
           )
@@ -896,6 +917,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNodeStalled", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="peer_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_stalled"}) < 75)
           )
@@ -939,6 +963,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftReplicationStalled", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="replication_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="replication_stalled"}) < 75)
           )
@@ -982,6 +1009,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftCommitStalled", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="commit_stalled"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_stalled"}) < 75)
           )
@@ -1021,6 +1051,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="commit_slow"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftCommitSlow", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="commit_slow"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="commit_slow"}) < 75)
           )
@@ -1061,6 +1094,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="voters_missing"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
             )
@@ -1103,6 +1139,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftPeerFlapping", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="peer_flapping"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_flapping"}) < 75)
           )
@@ -1146,6 +1185,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftPartialPartition", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="peer_unreachable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="peer_unreachable"}) < 75)
           )
@@ -1189,6 +1231,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftFollowerLagging", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="follower_lagging"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="follower_lagging"}) < 75)
           )
@@ -1232,6 +1277,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="term_too_high"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftTermRunaway", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="term_too_high"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="term_too_high"}) < 75)
           )
@@ -1275,6 +1323,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftLeaderChurn", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="leader_unstable"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="leader_unstable"}) < 75)
           )
@@ -1314,6 +1365,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftCertificateExpiring", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="certificate_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="certificate_expiring"}) < 75)
           )
@@ -1361,6 +1415,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="node_isolated"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNodeIsolated", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="node_isolated"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_isolated"}) < 75)
             )
@@ -1411,6 +1468,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
           )
@@ -1454,6 +1514,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="address_changed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftAddressChanged", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="address_changed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="address_changed"}) < 75)
           )
@@ -1536,6 +1599,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="disk_full"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftDiskFull", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="disk_full"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full"}) < 75)
           )
@@ -1579,6 +1645,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftDiskFullSoon", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="disk_full_soon"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="disk_full_soon"}) < 75)
           )
@@ -1662,6 +1731,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
             )
@@ -1679,6 +1751,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
             )
@@ -1726,6 +1801,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="token_refused"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
             )
@@ -1772,6 +1850,9 @@ spec:
             last_over_time(raft_cluster_alert{raft_check="token_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
             unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftTokenExpiring", alertstate="firing"})
             or
             (raft_cluster_alert{raft_check="token_expiring"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_expiring"}) < 75)
           )
@@ -1855,6 +1936,9 @@ spec:
               last_over_time(raft_cluster_alert{raft_check="state_unknown"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
               unless on (cluster, namespace) raft_cluster_repair >= 1
+              # The old sample does not begin the alert again when that repair expires.
+              unless on (cluster, namespace)
+              (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
               or
               (raft_cluster_alert{raft_check="state_unknown"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="state_unknown"}) < 75)
             )
