@@ -22,7 +22,8 @@ the old one starts again.
 SETTLED: Final = 10.0
 """For how long a problem waits after the end of its mute, and before it pages again with a graver effect.
 
-A shorter failure of writes is only an election.
+A page about a risk also waits this long while an outage is being confirmed. A shorter failure of writes is
+only an election.
 """
 
 # The next three times are what the sidecar assumes about Prometheus. The others follow from them.

@@ -9,7 +9,8 @@ other's labels, so that Alertmanager sees one alert.
 - A page about an outage goes on with each critical problem that has the same diagnosis, and so the same step.
 - If the problem of a page has ended or moved to another member, its first step no longer helps. A problem
   that then goes on for ``NEW_STEP`` gets its own page.
-- Any other problem gets an alert: a page at once, and a ticket after ``TICKET_WAIT``.
+- Any other problem gets an alert: a page at once, and a ticket after ``TICKET_WAIT``. A page about a risk
+  waits up to ``SETTLED`` while an outage is being confirmed.
 - An alert ends when its problem has been over for ``HELD``.
 
 A sidecar that is alone can't know what the others have told. Its alert about the cluster is a *suspicion*,
@@ -132,6 +133,9 @@ class OpenAlerts:
             return adopted, _wait_for_details(problem)
         if any(_has_given_step(each, own) for each in sent):
             return own, _COVERED
+        if unchanged and _is_outweighed(own, sent):
+            # It has moved during a graver incident, whose repair passes through other problems.
+            return own, self._page_wait(problem, inputs, is_covered=True)
         if unchanged:
             # The problem has moved to another member. The time that it has waited for a restart counts.
             return own, 0.0 if inputs.now - problem.since >= NEW_STEP else NEW_STEP
@@ -152,7 +156,9 @@ class OpenAlerts:
         if page.last_failure_at is not None and page.last_failure_at < self.outage_at:
             return _COVERED
         if not is_covered:
-            return _wait_for_details(page)
+            # An election goes on. If it fails, its page follows within seconds, and covers the risk.
+            may_be_outage = own.gravity == Gravity.AT_RISK and _expects_cover(page, inputs.coming)
+            return max(_wait_for_details(page), SETTLED if may_be_outage else 0.0)
         if any(_has_valid_step(each) and covers(each.told, own) for each in self.series.values()):
             return _COVERED
         is_outdated = own.gravity == Gravity.AT_RISK and inputs.writes.latest.work is False
@@ -232,9 +238,14 @@ class OpenAlerts:
         return any(at > page.fired_at for at in (*outages_fired, *risks_began))
 
 
+def _expects_cover(problem: Problem, coming: Iterable[Problem]) -> bool:
+    """Return whether one of the problems that may get an alert later would cover this one."""
+    return any(not each.muted and covers(told_as(each), told_as(problem)) for each in coming)
+
+
 def _ticket_wait(ticket: Problem, coming: Iterable[Problem]) -> float:
     """Return for how long a ticket waits. ``coming`` are the problems that may get an alert later."""
-    expects_cover = any(not each.muted and covers(told_as(each), told_as(ticket)) for each in coming)
+    expects_cover = _expects_cover(ticket, coming)
     # The ticket of a node that is cut off lets that of the other sidecars arrive first.
     is_cut_off = ticket.check is NODE_ISOLATED
     wait = 2 * TICKET_WAIT if expects_cover else TICKET_WAIT + (SETTLED if is_cut_off else 0.0)

@@ -173,6 +173,26 @@ def test_the_voter_that_is_still_down_after_an_outage_pages_when_that_has_lasted
     assert firing(sidecars.run(6)) == AT_RISK
 
 
+@pytest.mark.parametrize(("elected", "pages"), [("", {"no_leader"}), ("n1", AT_RISK)])
+def test_a_risk_waits_for_the_end_of_an_election_whose_failure_would_page(elected, pages):
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(13).leader = ""
+    assert firing(sidecars.run(4)) == set()
+    sidecars.leader = elected
+    assert firing(sidecars.run(5)) == pages
+
+
+def test_a_risk_that_moves_during_the_repair_of_an_outage_pages_only_if_it_lasts():
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(20).leader = ""
+    assert firing(sidecars.run(40)) == {"no_leader", *AT_RISK}
+    sidecars.dead, sidecars.leader = set(), "n1"
+    sidecars.run(2).dead = {"n2"}
+    assert (page(sidecars.run(40)).missing_ids, page(sidecars.run(10)).missing_ids) == (("n3",), ("n2",))
+
+
 def test_a_voter_that_returns_just_after_an_outage_does_not_page():
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
