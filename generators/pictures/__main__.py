@@ -20,6 +20,7 @@ from generators.pictures.site import installed
 from generators.pictures.timeline import document
 from raft_exporter.cli.exit_codes import reported
 from raft_exporter.runtime.errors import DemoError
+from raft_exporter.views.incident import escaped
 
 _REPOSITORY: Final = Path(__file__).resolve().parents[2]
 FOLDER: Final = _REPOSITORY / "docs" / "pictures"
@@ -96,7 +97,7 @@ def refuse_private(folder: Path, private: Iterable[str]) -> None:
     """Raise DemoError if a file in a folder contains one of these texts. The error does not show the text."""
     for text in private:
         for file in sorted(folder.iterdir()):
-            if text in file.read_text(encoding="utf-8"):
+            if any(form in file.read_text(encoding="utf-8") for form in (text, escaped(text))):
                 raise DemoError(f"sample {file.stem}: expected no secret, and no path of this machine")
 
 

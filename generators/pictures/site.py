@@ -14,6 +14,7 @@ from lab.machines import Machine, UnitCluster, booted
 from lab.programs import find
 from lab.waiting import require
 from raft_exporter.demo.receiver import Receiver
+from raft_exporter.views.incident import escaped
 
 _SUBNET: Final = "10.0.0"
 _MONITORING_HOST: Final = 9
@@ -41,9 +42,12 @@ class Site:
 
     def with_usual_paths(self, text: str) -> str:
         """Replace the lab's paths of Vault's program and configuration, which ``doctor`` can list."""
-        for server in self.vault.servers:
-            text = text.replace(f"{self.vault.home / server.name}.json", "/etc/vault.d/vault.json")
-        return text.replace(find("vault"), "/usr/bin/vault")
+        usual = {
+            f"{self.vault.home / each.name}.json": "/etc/vault.d/vault.json" for each in self.vault.servers
+        }
+        for path, shown in (usual | {find("vault"): "/usr/bin/vault"}).items():
+            text = text.replace(path, shown).replace(escaped(path), shown)  # a report is Markdown
+        return text
 
     @property
     def authorization(self) -> str:
