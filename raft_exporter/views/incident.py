@@ -231,7 +231,7 @@ def _other_problems(
     for problem in sorted(problems, key=lambda each: (each.alerted is None, -each.began)):
         began, ended = problem.began, problem.span[1]
         is_described = any(start - SAME <= began <= end for start, end in spans)
-        member = problem.raised.name or problem.raised.peer
+        member = problem.raised.name or problem.raised.peer or ""
         involved = {member: hosts[member]} if member in hosts else hosts
         # A ticket can be open for days. The facts of a later incident are not its cause.
         last = min([ended, *(max(began, start - JUST_BEFORE) for start, _ in spans if start > began)])
