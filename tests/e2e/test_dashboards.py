@@ -28,7 +28,8 @@ _QUERIES = [
 _STATES = {
     "healthy": ("", "ok"),
     "dead follower": ("RaftPeerOffline", "warning"),
-    "isolated node": ("RaftNodeIsolated", "warning"),
+    # The ticket of the majority covers that of the node's own sidecar.
+    "isolated node": ("RaftPeerOffline", "warning"),
     "stalled leader": ("RaftLeaderStalled", "critical"),
     "lost quorum": ("RaftQuorumLost", "critical"),
     "all sidecars dead": ("RaftNoReporters", "critical"),
@@ -105,11 +106,9 @@ def _cause_faults(cluster, servers, moments):
         """Record the time at which the alert of a state fires, and no more severe one."""
         alert, severity = _STATES[state]
         if check:
-            votes = 1 if check == "node_isolated" else 3
-            until_all_see(f"min(sum by (cluster) (raft_health_check{{check='{check}'}})) >= {votes}")
-        worse = f" unless on () {_FIRING % 'critical'}" * (severity == "warning")
-        if check:
+            until_all_see(f"min(sum by (cluster) (raft_health_check{{check='{check}'}})) >= 3")
             until_all_see(f"max(raft_cluster_alert{{raft_check='{check}'}}) > max(raft_cluster_witness)")
+        worse = f" unless on () {_FIRING % 'critical'}" * (severity == "warning")
         until_all_see(f"ALERTS{{alertname='{alert}', alertstate='firing'}}{worse}", [cluster.monitoring])
         moments[state] = time.time()
 
@@ -147,7 +146,10 @@ def _cause_faults(cluster, servers, moments):
 
     cluster.partition([isolated])
     until_reported("offline", isolated)
-    until_alert("isolated node", "node_isolated")
+    until_all_see("max(raft_cluster_alert{raft_check='node_isolated'}) > 0")
+    until_all_see(f"max(raft_cluster_alert{{raft_check='peer_offline', raft_peer='{isolated.id}'}}) > 0")
+    until_all_see(f"ALERTS{{peer='{isolated.id}', alertstate='firing'}}", [cluster.monitoring])
+    until_alert("isolated node", "peer_offline")
     cluster.network.heal()
     until_online()
 
