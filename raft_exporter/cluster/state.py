@@ -121,6 +121,8 @@ class ClusterState:
 
         Such a configuration may be outdated, so it is applied only when the node has a leader again.
         """
+        self._is_of_former_id = False
+        """Whether ``configuration`` was read before the node got a new id, perhaps in a new cluster."""
         self._reported_heartbeat_timeout: float | None = None
         self._reachable_since: float | None = None
         """While this node counts as isolated: since when it has been reaching a majority of the voters again.
@@ -221,8 +223,8 @@ class ClusterState:
     def _update_roster(self, reports: Mapping[str, ReceivedReport], now: float) -> None:
         if self.configuration is None or self._lacks_leader(now):
             return
-        # The voters of a foreign cluster get no seats. Otherwise, they would be missed after the rescue.
-        if not self.history.identity.may_differ:
+        # The voters of a foreign or former cluster get no seats. Otherwise, they would be missed later.
+        if not self.history.identity.may_differ and (self.own is not None or not self._is_of_former_id):
             self.roster.update(*self.members.seats(), self.node.opinion, now)
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
         self.members.drop_removed(self.roster)
@@ -971,6 +973,7 @@ class ClusterState:
             if node.id is not None:
                 self.members.forget_restored(now)
                 self.mutes, self.roster = Mutes(), Roster(self.roster.configured)
+                self._is_of_former_id = True
             elif self.configuration is None and node.address != identity.id:
                 # Until now, the node was listed by its address. Dropping that entry is not a removal.
                 self.members.pop(node.address, None)
@@ -994,6 +997,7 @@ class ClusterState:
         if self._held_configuration is not None:
             return
         previous, self.configuration, self._departed = self.configuration, configuration, set()
+        self._is_of_former_id = False
         # The new configuration can list this node's id with a different address, while the node still runs at
         # its old one. In that case, record the old address in left_address.
         was_here = self.own is not None and node.opinion.address in {

@@ -232,6 +232,19 @@ def test_a_foreign_voter_that_has_stopped_is_not_missed_after_a_rebuild_with_new
     assert (story.table.roster.size, "n4" in story.table.members) == (3, False)
 
 
+def test_a_foreign_voter_is_not_missed_if_the_new_id_is_read_before_the_new_members():
+    cluster = taken_over()
+    story, new = cluster["n1"], replace(cluster.servers[0], id="new")
+    story.take(Configuration(cluster.servers[:4]))
+    cluster.rewrite = lambda report: replace(report, roster=None)  # the other nodes are new too
+    cluster.run(1).serve("old").run(3)
+    story.take(NodeIdentity(new.id, new.address))
+    cluster.run(1)
+    story.take(Configuration((new, *cluster.servers[1:3])))
+    cluster.run(3)
+    assert (story.table.roster.size, story.table.roster.vacancies) == (3, {})
+
+
 def test_a_retired_host_learns_from_the_others_that_the_old_data_is_back():
     cluster = taken_over()
     cluster.dead = {"n3"}
