@@ -55,15 +55,17 @@ class VerdictMetrics:
         ]
         leads = own and state.role(now) is Role.LEADER
         terms = [((own, short(state.name_of(own))), term)] if leads and term else []
-        # An alert series that has ended is usually exported as 0 for a while, which means "solved". A sidecar
-        # that can't judge the cluster does not know that, so it drops most such series without a 0.
-        if witness <= Witness.ALONE:
-            self._ended_alerts.keep(lambda labels: self._may_end_alone(BY_NAME[labels[0]]))
         # Notifications link to a sidecar, whose URL is a label of each alert series. If that URL changes, a
         # new series starts. Add the label before ``added_to`` looks for ended series, so that the series with
         # the old URL gets a final 0.
         link = self._better_url()
-        alerts = (((*labels, link), value) for labels, value in self._alerts(witness, now))
+        alerts = [((*labels, link), value) for labels, value in self._alerts(witness, now)]
+        # An alert series that has ended is usually exported as 0 for a while, which means "solved". A sidecar
+        # that can't judge the cluster does not know that, so it drops most such series without a 0. If it
+        # still raises the alert of that check and member, the 0 only ends an old text.
+        if witness <= Witness.ALONE:
+            raised = {labels[:2] for labels, value in alerts if value >= Witness.STARTING}
+            self._ended_alerts.keep(lambda old: old[:2] in raised or self._may_end_alone(BY_NAME[old[0]]))
         with_zeros = self._ended_alerts.added_to(alerts, now)
         yield metrics.ALERT, [((*labels, other or url), value) for (*labels, other), value in with_zeros]
         for metric, samples in (

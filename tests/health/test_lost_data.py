@@ -6,7 +6,10 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
 from raft_exporter.config.profiles import profile_of
+from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import ending_word
+from raft_exporter.views import metrics
+from raft_exporter.views.verdict_metrics import VerdictMetrics
 from tests.cluster.story import refused
 from tests.health.sidecars import Sidecars
 
@@ -243,6 +246,25 @@ def test_a_foreign_voter_is_not_missed_if_the_new_id_is_read_before_the_new_memb
     story.take(Configuration((new, *cluster.servers[1:3])))
     cluster.run(3)
     assert (story.table.roster.size, story.table.roster.vacancies) == (3, {})
+
+
+def test_a_sidecar_that_cannot_judge_ends_the_old_series_of_an_alert_that_it_still_raises():
+    """Otherwise, the rule keeps the old text for 210 s, and the last message lacks its resolution."""
+    cluster, link = taken_over(), "old"
+    state, health = cluster["n1"].table, cluster["n1"].health
+    exported = VerdictMetrics(state, health, lambda: link)
+
+    def values():
+        families = dict(exported.collect(health.verdict(state, cluster.now), 1, "own", cluster.now))
+        ((_, witness),) = families[metrics.WITNESS]
+        lost = {labels[-1]: int(value) for labels, value in families[metrics.ALERT] if "data_lost" in labels}
+        return witness, lost
+
+    assert values() == (Witness.MOST_REPORTS, {"old": 4})
+    cluster["n1"].take(Configuration(cluster.servers[1:3]))
+    cluster.run(1)
+    link = "new"
+    assert values() == (Witness.NO_MEMBER, {"old": 0, "new": 4})
 
 
 def test_a_retired_host_learns_from_the_others_that_the_old_data_is_back():
