@@ -51,7 +51,11 @@ groups:
       topk by (cluster, namespace) (1, max by (cluster, namespace, raft_url) (raft_cluster_witness >= 3))
       and on (cluster, namespace) (
         # The shares of one cluster total 1. Above 1.5, several clusters had this label in the last hour.
-        max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+        max_over_time((
+          sum by (cluster, namespace, job) (raft_cluster_share) > 1.5
+          # While a cluster changes its size, the scrapes of one moment can disagree.
+          and sum by (cluster, namespace, job) (raft_cluster_share offset 2m) > 1.5
+        )[1h:5m])
         and on (cluster, namespace, job) (
           # A sidecar suspects a lost quorum (above 1), or more than one target is down.
           raft_cluster_alert{raft_check=~"quorum_lost|node_isolated"} > 1
@@ -333,7 +337,11 @@ groups:
           or
           # Above 1.5, several clusters had this label in the last hour. A target that is down does not change that.
           (
-            max_over_time(sum by (cluster, namespace, job) (raft_cluster_share)[1h:5m]) > 1.5
+            max_over_time((
+              sum by (cluster, namespace, job) (raft_cluster_share) > 1.5
+              # While a cluster changes its size, the scrapes of one moment can disagree.
+              and sum by (cluster, namespace, job) (raft_cluster_share offset 2m) > 1.5
+            )[1h:5m])
             and on (cluster, namespace, job) up == 0
           )
         )

@@ -126,15 +126,15 @@ def test_two_clusters_with_one_label_hide_no_lost_quorum_and_are_no_split_brain(
     if fault == "nodes":
         cluster.report("quorum_lost", n1=ON, n2=ON, n3=ON)
     for node in {"one host": ["n3"], "all hosts": cluster.nodes}.get(fault, []):
-        cluster.stop(node, range(120, 600))
+        cluster.stop(node, range(420, 900))
     if fault == "two pods":
-        cluster.isolate("n1", 120)
+        cluster.isolate("n1", 420)
         for node in ("n2", "n3"):
-            cluster.end(node, 120)
+            cluster.end(node, 420)
     if ids == "n":  # each id still has a sidecar, in the other cluster
         expected = [alert for alert in expected if alert != "RaftExporterDown"]
     scenario.firing(115)
-    scenario.firing(420, "RaftTooManyReporters", *expected)
+    scenario.firing(720, "RaftTooManyReporters", *expected)
     run(scenario)
 
 
@@ -147,6 +147,19 @@ def test_a_cluster_that_shrinks_is_not_taken_for_two_clusters(scenario, run):
         cluster.stop(node, range(190, 600))
     for at in (240, 300):
         scenario.fires(at, "RaftQuorumUnknown")
+    run(scenario)
+
+
+@pytest.mark.parametrize("sizes", [(3, 1), (1, 3)], ids=["shrinks", "grows"])
+def test_scrapes_from_before_and_after_a_change_of_size_are_not_taken_for_two_clusters(sizes, scenario, run):
+    """The rules sample the shares at 300 s, when they total five thirds. Two targets are down later."""
+    cluster, (before, after) = scenario.cluster(), sizes
+    cluster.size("n1", {0: before, 290 if after == 1 else 305: after})
+    for node in ("n2", "n3"):
+        cluster.begin(node, 0 if after == 1 else 290)
+        cluster.stop(node, range(305, 900))
+    for name in ("RaftQuorumUnknown", "RaftTooManyReporters"):
+        scenario.fires(720, name)
     run(scenario)
 
 
