@@ -55,7 +55,11 @@ def _data_lost(inputs: CheckInput) -> Iterator[Finding]:
 def _short_log(inputs: CheckInput, loss: Loss) -> Finding:
     is_known = loss.holder in inputs.state.expected
     holder = inputs.state.members.get(loss.holder)
-    step = _KEEP_STOPPED if holder is None or holder.detected.state is State.OFFLINE else _SAVE_ON_MEMBER
+    stranger = inputs.state.identities.strangers.get(loss.holder)
+    # A recovered server is offline for the old servers, although it runs.
+    runs_apart = stranger is not None and stranger.by_recovery
+    is_down = holder is None or (holder.detected.state is State.OFFLINE and not runs_apart)
+    step = _KEEP_STOPPED if is_down else _SAVE_ON_MEMBER
     return Finding(
         cause=SHORT_LOG,
         detail=f"The leader's log lacked at least {loss.entries} of the committed entries.",

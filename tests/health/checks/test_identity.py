@@ -15,6 +15,8 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     StatusLost,
 )
+from raft_exporter.cluster.history import Loss
+from raft_exporter.cluster.states import State
 from tests.cluster.story import (
     N1,
     N2,
@@ -203,6 +205,15 @@ def test_old_servers_that_return_after_a_recovery_name_the_recovered_one(node, s
     story = healthy()
     story.run(40.0, ServerOpinion(cluster_id="a"), node, *ALL, recovered_without("n1", "n2"))
     assert (causes(story).get("two_clusters n3") == "recovered") is splits
+
+
+def test_a_recovered_server_with_the_missing_writes_is_not_called_down():
+    story = healthy()
+    story.table.history.loss = Loss(story.now, "n1", entries=70, holder="n3", is_witnessed=True)
+    story.run(40.0, ServerOpinion(cluster_id="a"), leading(), *ALL, recovered_without("n1", "n2"))
+    assert story.state("n3") is State.OFFLINE
+    page = story.health.exported.series["data_lost", ""]
+    assert "On each server with the missing writes, such as n3" in page.problem.step
 
 
 @examples(
