@@ -122,7 +122,7 @@ class VerdictMetrics:
             is_alone = bool(cluster_id and self._health.sidecar.refused_token)
         return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
-    def _alerts(self, witness: Witness, now: float) -> Iterator[Sample]:
+    def _alerts(self, witness: Witness, now: float) -> Iterator[tuple[tuple[str, ...], float]]:
         """Yield the samples of ``raft_cluster_alert``, without the label that has the sidecar's URL.
 
         The alerts come first, and then this sidecar's problems that the other sidecars do not confirm.
