@@ -11,7 +11,7 @@ from math import inf
 from typing import Final, NamedTuple
 
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.write_sentences import WriteEffect
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 
 NOTICED: Final = 10.0
 """Seconds until the sidecars trust a change."""
@@ -82,7 +82,7 @@ class Heard(NamedTuple):
     def remaining(self) -> Effect:
         """What a resolved message says is still wrong."""
         text = "" if self.firing else self.resolution
-        return Effect.BLOCKED if WriteEffect.NONE_POSSIBLE in text else Effect(" is still " in text)
+        return Effect.BLOCKED if NO_ALL_CLEAR in text else Effect(" is still " in text)
 
 
 def first_messages(heard: Sequence[Heard]) -> Iterator[Heard]:

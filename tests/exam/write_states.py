@@ -100,7 +100,10 @@ class Watch:
         """
         exam = self._exam
         if true is None:
-            true = sum(end - start for start, end in self.outages())
+            spans = [(start - self.began, end - start) for start, end in self.outages()]
+            for at, took in spans:
+                exam.say(f"after {at:.0f} s, the writer failed for {took:.1f} s")
+            true = sum(took for _, took in spans)
         for server, before in self._counted.items():
             counted = self.metric(server, _COUNTER)
             if counted is None:

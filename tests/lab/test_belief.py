@@ -1,6 +1,7 @@
 """The judge of what the pager last heard."""
 
 from lab.judges.belief import Effect, Heard, too_hopeful, untrue
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 from tests.cluster.story import examples
 
 DOUBT = "prod: The cluster has no leader. Writes may be blocked."
@@ -24,9 +25,10 @@ def resolved(at, name="RaftQuorumLost", resolution=""):
         "a milder page": ([page(50, "RaftQuorumAtRisk")], [(100, 200)]),
         "a gap": ([page(50), resolved(130), page(160)], [(130, 160)]),
         "no page follows a warning": (
-            [page(50), resolved(130, resolution="No writes are possible.")],
+            [page(50), resolved(130, resolution=NO_ALL_CLEAR)],
             [(160, 200)],
         ),
+        "a page follows a warning": ([page(50), resolved(130, resolution=NO_ALL_CLEAR), page(136)], []),
         "another page is open": ([page(40, "RaftNoLeader"), page(50), resolved(60)], []),
         "a repair outdates it": (
             [page(40, "RaftNoLeader"), page(50), resolved(60, resolution=REPAIRED)],
