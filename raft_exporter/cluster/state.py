@@ -224,7 +224,8 @@ class ClusterState:
         if self.configuration is None or self._lacks_leader(now):
             return
         # The voters of a foreign or former cluster get no seats. Otherwise, they would be missed later.
-        if not self.history.identity.may_differ and (self.own is not None or not self._is_of_former_id):
+        is_of_former_cluster = self._is_of_former_id and self.own is None
+        if not (self.history.identity.may_differ or is_of_former_cluster):
             self.roster.update(*self.members.seats(), self.node.opinion, now)
             self.roster.adopt([each.report.roster for each in reports.values() if each.report.roster])
         self.members.drop_removed(self.roster)
