@@ -101,13 +101,30 @@ def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket(has_reports
     assert raised(with_writes_of(0, sidecars).run(20)) == {page}
 
 
+def waiting_leader(*, has_reports):
+    """Return sidecars after a minute of late writes. From then on, the leader's own request waits."""
+    sidecars = ProbingSidecars()
+    sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
+    with_writes_of(10, sidecars).run(60).evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    return sidecars
+
+
 @pytest.mark.slow
 def test_a_leader_that_stops_serving_pages_beside_the_suspicion_about_its_late_writes():
-    sidecars = ProbingSidecars()
-    sidecars.deaf = set(permutations(sidecars.stories, 2))
-    assert alerts(with_writes_of(10, sidecars).run(60)) == {("writes_unknown", "")}
-    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
-    assert alerts(sidecars.run(30)) == {("writes_unknown", ""), PAGE}
+    sidecars = waiting_leader(has_reports=False)
+    assert alerts(sidecars) == {("writes_unknown", "")}
+    assert alerts(sidecars.all_probes(None).run(30)) == {("writes_unknown", ""), PAGE}
+
+
+@pytest.mark.slow
+def test_a_request_that_waits_behind_late_writes_sends_no_second_page():
+    assert alerts(waiting_leader(has_reports=False).run(60)) == {("writes_unknown", "")}
+
+
+@pytest.mark.slow
+def test_a_request_that_waits_behind_late_writes_does_not_advise_a_restart():
+    (page,) = waiting_leader(has_reports=True).run(30)["n1"].verdict().notifications
+    assert page.cause.name == "too_slow"
 
 
 @pytest.mark.slow

@@ -391,6 +391,10 @@ def _unserved(inputs: CheckInput) -> Iterator[Finding]:
     # and the leader is not to blame.
     if inputs.failing and inputs.sidecar.api_may_wait:
         return
+    # A leader that completes writes late is slow, and not hung. Any request can wait behind such writes: on
+    # Vault, a write locks a part of the cache, which may hold the sidecar's token.
+    if inputs.writes.probes.late is not None:
+        return
     since = max(node.unserved_since, own.detected.since)
     # ``requested_at`` is when a source last reported whether the server serves requests. ``waits`` is true if
     # that report is recent, and a request had by then waited for longer than a busy leader needs.
