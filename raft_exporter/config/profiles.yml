@@ -14,12 +14,12 @@ vault: &vault
   join: On {member}, run vault operator raft join with the leader's URL, and unseal {it} if necessary.
   rejoin: change node_id, start it, run vault operator raft join, and unseal it
   # A starting Vault opens no port, and so looks like a stopped one. Each step to start it must be harmless for both.
-  start: Start {member}, and check that {they} {is} unsealed. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
-  start_if_down: Start and unseal {it} if necessary.
+  start: Start {member}, and check that {they} {is} unsealed. If {they} {is} already starting, wait. Then run raft-exporter doctor there to see the log.
+  start_if_down: Then start and unseal {it} if necessary.
   boot: start it and unseal its server
   with_keys: ", with the unseal keys ready"
   unseal: Unseal {member}, or restart {it} if the cluster uses auto-unseal.
-  unseal_too: Unseal those that are sealed.
+  unseal_too: Next, unseal those that are sealed.
   after_start: Unseal each server that stays sealed.
   check_forwarding: Then check that its cluster_addr leads to it from the other servers.
   trailing_logs: >-
@@ -51,17 +51,17 @@ vault: &vault
   when:
     <<: &seals
       unseal_keys:
-        start: Start {member} and unseal {it}. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log.
+        start: Start {member} and unseal {it}. If {they} {is} already starting, wait. Then run raft-exporter doctor there to see the log.
         unseal: Unseal {member}.
         needs_keys: true
         after_start: Unseal each server.
       auto_unseal:
-        start: Start {member}. If {they} {is} already starting, wait. Run raft-exporter doctor there to see the log, and check that the seal is reachable.
-        start_if_down: Start {it} if necessary.
+        start: Start {member}. If {they} {is} already starting, wait. Then run raft-exporter doctor there to see the log, and check that the seal is reachable.
+        start_if_down: Then start {it} if necessary.
         boot: start it
         with_keys: ""
         unseal: Check that {member} can reach the seal (KMS, HSM or transit server). Then restart {it} to trigger auto-unseal.
-        unseal_too: Check that the seal is reachable, then restart those that are sealed.
+        unseal_too: Next, check that the seal is reachable, and restart the sealed ones.
         after_start: Auto-unseal needs the seal, so check that it is reachable.
     "1.19":
       trailing_logs: Raise trailing_logs in the leader's Raft storage, and send the leader SIGHUP.
@@ -92,7 +92,7 @@ consul:
   gossip_port: the gossip port (8301 by default)
   join_gossip: run consul join {other_hosts}
   old_data: If Consul refuses to start after a week offline, raise server_rejoin_age_max. Do not wipe its data.
-  list_gossip: Run consul members on each server.
+  list_gossip: Then run consul members on each server.
   peers_file: raft/peers.json in its data_dir
   id_file: the file node-id in its data_dir
   restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
@@ -132,7 +132,7 @@ nomad:
   gossip_port: the gossip port (4648 by default)
   join_gossip: run nomad server join {other_hosts} with a token that has agent:write
   retry_join: server_join
-  list_gossip: Run nomad server members on each server.
+  list_gossip: Then run nomad server members on each server.
   peers_file: server/raft/peers.json in its data_dir (raft/peers.json in server.data_dir, if that is set)
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
   restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
@@ -177,7 +177,7 @@ pod:
   instead:
     "Run kill -9 on the server process of {member}, so": "Delete the pod of {member}, so"
     "A normal stop may hang. Then keep it stopped (systemctl stop) until its disk works.": "Keep its volume, and check the disk."
-    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. After the repair:": >-
+    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. Next, repair it.": >-
       Check the volume of {member}, and the disk of {its} node. Keep the data.
     "run kill -9 on that process": delete that pod with --now
     "stop the server with kill -9": delete the pod with --now
@@ -193,9 +193,9 @@ pod:
     "Check power and network of {member}.": Check the pod of {member}.
     ", and start {it} if not.": "."
     " Otherwise, start it.": " Otherwise, find out why its pod is not running."
-    " Start the server if it is not running.": ""
+    " Then start the server if it is not running.": ""
     "Start the voters that are down.": Find out why the voters are down.
-    "Start the other voters, which": Check the pods of the other voters, which
+    "Then start the other voters, which": Then check the pods of the other voters, which
     "Start any voter that is down.": Check that all pods are running.
     "Start the other sidecar if it has stopped. Otherwise, check the firewall": Check that the other sidecar is running, and check the network policies
     "On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token)": Put a new token into the sidecars' Secret

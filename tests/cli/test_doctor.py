@@ -123,7 +123,10 @@ N1_IS_DOWN = replace(
 
 
 def test_it_does_not_send_the_reader_to_itself(requests_mock, monkeypatch):
-    assert beside(requests_mock, monkeypatch, N1_IS_DOWN)[2] == "  Start n1. Then read the output below."
+    assert beside(requests_mock, monkeypatch, N1_IS_DOWN)[2:4] == [
+        "  Start n1.",
+        "Then read the output below.",
+    ]
 
 
 @pytest.mark.parametrize("field", ["server_dir", "data_dir"])
@@ -140,7 +143,7 @@ def test_beside_a_removed_server_it_shows_what_another_sidecar_reports(requests_
     requests_mock.get("http://n3:19641/api/v1/health", content=msgspec.json.encode(N1_IS_DOWN))
     effect, source, problem, step, *rest = beside(requests_mock, monkeypatch, REMOVED, removed=True)
     assert (effect, source.endswith("n3's sidecar reports:")) == ("! Needs attention", True)
-    assert ("n1 is offline" in problem, step) == (True, "  Start n1. Then read the output below.")
+    assert ("n1 is offline" in problem, step, rest[0]) == (True, "  Start n1.", "Then read the output below.")
     assert f"unknown: {REMOVED.unknown}" in rest
 
 

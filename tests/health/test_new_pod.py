@@ -54,4 +54,4 @@ def test_a_server_that_has_marked_itself_as_removed_is_not_told_to_unseal():
 
 def test_the_first_unsealed_pod_points_to_the_others():
     story = new_pod(5, node_failure="", node_error="", profile=profile_of("vault"))
-    assert story.verdict().unknown.endswith("check the other servers. Unseal those that are sealed.")
+    assert story.verdict().unknown.endswith("check the other servers. Next, unseal those that are sealed.")

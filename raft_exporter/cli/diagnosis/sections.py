@@ -104,13 +104,14 @@ def _problems(
     if context.own_names:
         others = {each.name for each in context.members if not each.own}
         health = without_self_references(health, context.own_names - others, others)
-    parts = [*problems(health)]
     if facts is None:
-        return [*parts]
+        return [*problems(health)]
+    parts = [*problems(health, sets_first_step_apart=not context.caution)]
     has_step = any(each.step for each in islice(problem_texts(health), 1))
-    caution = [Paragraph(context.caution, indented=True)] if context.caution else []
-    title = ["First step:"] if caution or (facts and has_step) else []
-    return [*parts[:1], *facts, *title, *caution, *parts[1:]]
+    title: list[RenderableType] = ["First step:"] if context.caution or (facts and has_step) else []
+    if context.caution:
+        title += [Paragraph(context.caution, indented=True), *(["After that:"] if has_step else [])]
+    return [*parts[:1], *facts, *title, *parts[1:]]
 
 
 def _outage_once(health: HealthView) -> HealthView:

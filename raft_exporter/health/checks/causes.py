@@ -69,8 +69,8 @@ STARTING: Final = Cause(
 )
 STOPPED_AFTER_STALL: Final = Cause(
     "stopped_after_stall",
-    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. After "
-    "the repair: {start_if_down}",
+    "Keep {member} stopped until {its} disk works. Run raft-exporter doctor there to see the cause. Next, "
+    "repair it. {start_if_down}",
     "{member} had stalled, and {is} down.",
 )
 """The cause for a member that hung (state ``stalled``), and has been down since then.
@@ -107,7 +107,7 @@ STRANGER: Final = Cause(
 OTHER_CLUSTER: Final = Cause(
     "other_cluster",
     "Keep all data directories: either side may have your data. Compare raft-exporter status on {member} and "
-    "on another server. Take the side without your data out of the load balancer.",
+    "on another server. Then take the side without your data out of the load balancer.",
     "A server of another cluster answers in place of {member}.",
 )
 BY_SIGN: Final = {sign: Cause(sign.value, row.step, row.summary) for sign, row in MEANINGS.items()}
@@ -175,7 +175,7 @@ NO_ENTRIES: Final = Cause(
 )
 CRASHES: Final = Cause(
     "crashes",
-    "Run raft-exporter doctor on {member} to see the log, and check for overload. {start_if_down}",
+    "Run raft-exporter doctor on {member} to see the log, and to look for overload. {start_if_down}",
     "{member} {keeps} going offline.",
 )
 SNAPSHOT: Final = Cause(
@@ -204,7 +204,7 @@ SNAPSHOT_LOOP: Final = Cause(
 )
 NOT_FOLLOWING: Final = Cause(
     "not_following",
-    f"{_SEE_LOGS} Check the network between them, and check for overload.",
+    f"{_SEE_LOGS} Then check the network between them, and check for overload.",
     "{member} {is} not following the leader.",
     settles_in=REJOIN_TIME,
 )

@@ -21,7 +21,7 @@ from raft_exporter.health.write_sentences import WriteEffect
 
 LOOPBACK: Final = Cause(
     "loopback",
-    "Do not restart {member} or change the leader. Check that the other voters work, then {remove_peer}. "
+    "Do not restart {member} or change the leader. Check that the other voters work. Then {remove_peer}. "
     f"Stop it {IF_SAFE}, copy its data to a safe place, and let it rejoin empty, with its real address.",
     "{member} has a loopback address in the Raft configuration, so other hosts can't connect to it.",
 )
@@ -39,8 +39,8 @@ _GOSSIP: Final = Cause(
 )
 _CANT_FORWARD: Final = Cause(
     "cant_forward",
-    "Send clients to the other servers. Gossip fails too, so open {gossip_port} for TCP and UDP, and compare "
-    f"the gossip keys. As a last resort, restart {{member}} {IF_SAFE}.",
+    "Send clients to the other servers. Then repair the gossip: open {gossip_port} for TCP and UDP, and "
+    f"compare the keys. As a last resort, restart {{member}} {IF_SAFE}.",
     "{member} can't forward requests to the leader.",
 )
 """The cause for a member that can't forward requests to the leader, and has also failed in gossip.

@@ -76,7 +76,7 @@ _AT_LOOPBACK: Final = Cause(
 )
 RECURRING: Final = Cause(
     "recurring",
-    f"{_SEE_LOGS} Check the servers for overload, low memory and slow disks. A restart rarely helps.",
+    f"{_SEE_LOGS} Then check the servers for overload, low memory and slow disks. A restart rarely helps.",
     "The leader keeps pausing or changing.",
     # Writes work between two interruptions, so this cause does not prove that they are blocked. The verdict
     # decides that at each moment.
@@ -85,8 +85,8 @@ RECURRING: Final = Cause(
 )
 _NAME_SERVER: Final = Cause(
     "name_server",
-    "Repair the name server, or the network to it: the servers need it for an election. Test it with getent "
-    "hosts. Then start any voter that is down.",
+    "Repair the name server, or the network to it: the servers need it for an election. Then test it with "
+    "getent hosts, and start any voter that is down.",
     "The name server is failing, and the cluster has no leader.",
 )
 PREVENT_ELECTIONS: Final = (
@@ -249,7 +249,7 @@ LEADER_STALLED: Final = HealthCheck(
 _AUDIT: Final = Cause(
     "audit",
     "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
-    "after a restart. Also check for overload. Without a quick repair, stop the server with kill -9 "
+    "after a restart. Then check for overload. Without a quick repair, stop the server with kill -9 "
     f"{IF_SAFE}, so that another one takes over.",
 )
 AFTER_YES: Final = {

@@ -131,7 +131,7 @@ PEER_OFFLINE: Final = HealthCheck(
     raise_after=lambda thresholds: thresholds.join_grace,
     summary="{member} is offline.",
     solved="{member} was offline.",
-    step=f"{causes.SEE_LOG} Start the server if it is not running.",
+    step=f"{causes.SEE_LOG} Then start the server if it is not running.",
     condition=lambda inputs: _in_state(inputs, {State.OFFLINE, State.RECOVERING}),
     subject=Subject.MEMBER,
     show_pending=True,
@@ -443,7 +443,7 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     raise_after=seconds(15),
     summary="{member} is lagging behind the leader.",
     solved="{member} was lagging behind the leader.",
-    step=f"{causes.SEE_LOG} Check for overload, and check its disk and network. If it is installing a "
+    step=f"{causes.SEE_LOG} Then check for overload, and its disk and network. If it is installing a "
     "snapshot, do not restart it.",
     condition=_follower_lagging,
     subject=Subject.MEMBER,
@@ -490,7 +490,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
     raise_after=after(30),
     summary="{member} keeps starting elections that it can't win.",
     solved="{member} kept starting elections.",
-    step=f"{causes.SEE_LOG} Check its network to the other voters.",
+    step=f"{causes.SEE_LOG} Then check its network to the other voters.",
     condition=_term_too_high,
     subject=Subject.MEMBER,
     detection=CheckDetection(needs=(TERMS,), can_tell=_can_tell_terms),

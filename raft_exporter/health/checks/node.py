@@ -96,14 +96,15 @@ _UNLISTED: Final = replace(
 )
 _CANT_REJOIN: Final = Cause(
     "cant_rejoin",
-    "Stop {member}, and copy its data to a safe place. To make it a member again, empty its directory, "
-    "{rejoin}. A join with the old data does nothing.",
+    "Stop {member}, and copy its data to a safe place. Then, to make it a member again, empty its "
+    "directory, {rejoin}. A join with the old data does nothing.",
 )
 """The leader's Raft configuration lacks this server. It has no vote, so its stop needs no permission."""
 _OTHER_REGION: Final = Cause(
     "other_region",
-    f"To make {{member}} a member, stop it {IF_SAFE}, and copy its data to a safe place. Correct its region, "
-    "and let it join with an empty directory: data from another region can overwrite the cluster's data.",
+    f"To make {{member}} a member, stop it {IF_SAFE}, and copy its data to a safe place. Then correct its "
+    "region, and let it join with an empty directory: data from another region can overwrite the cluster's "
+    "data.",
     "{member} is running in another region.",
 )
 _NEW_IN_OTHER_REGION: Final = Cause(
@@ -176,8 +177,8 @@ NODE_REMOVED: Final = HealthCheck(
 
 _ID_TWICE: Final = Cause(
     "id_twice",
-    f"Compare the node ids at both addresses. Of two servers with one id, stop the newer {IF_SAFE}. Copy "
-    "its data directory to a safe place. Give it its own id and an empty directory. Then let the older "
+    f"Compare the node ids at both addresses. Next, stop the newer of two servers with one id {IF_SAFE}. "
+    "Copy its data directory to a safe place. Give it its own id and an empty directory. Then let the older "
     "one rejoin.",
     "Another server may have the same id as {member}.",
 )
@@ -337,7 +338,7 @@ KNOWS_REMOVAL: Final = Cause(
 )
 _NOT_INITIALIZED: Final = Cause(
     "not_initialized",
-    f"{{join}} {NO_INIT} To see why a join fails, run raft-exporter doctor there.",
+    f"{{join}} {NO_INIT} After a failed join, run raft-exporter doctor there.",
     "{member} {has} no data, and {has} not joined the cluster.",
 )
 _API_FAILURES: Final = {
@@ -501,12 +502,14 @@ def _may_lack_tokens(inputs: CheckInput) -> bool:
     return any(voter.peer == own and voter.absence == Absence.CATCHING_UP for voter in reported)
 
 
+WHETHER_RESTORED: Final = (
+    "whether a snapshot was restored: that replaces all tokens, so the servers and their clients may need "
+    "new ones too. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), or fix "
+    "node.api.login."
+)
+"""The advice if all servers reject the token. It completes the sentence "Check ..."."""
 REFUSED_BY_ALL: Final = Cause(
-    "refused_by_all",
-    "Check whether a snapshot was restored: that replaces all tokens, so the servers and their clients may "
-    "need new ones too. Then renew node.api.token_file on all hosts (raft-exporter setup --replace token), "
-    "or fix node.api.login.",
-    "All servers reject the sidecars' token.",
+    "refused_by_all", f"Check {WHETHER_RESTORED}", "All servers reject the sidecars' token."
 )
 
 

@@ -33,7 +33,7 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
-from raft_exporter.health.inputs.signs import CHECK_VOLUME, Failure
+from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.voters import links
 from raft_exporter.health.voters.standing import REJOIN_TIME, Absence, Standing
 from raft_exporter.health.write_sentences import WriteEffect
@@ -257,9 +257,9 @@ QUORUM_LOST: Final = HealthCheck(
 )
 _BOOTSTRAPPED: Final = Cause(
     "bootstrapped",
-    "Send clients only to the cluster with your data. Stop the servers of the other one, and copy their "
-    "data directories to a safe place. Then remove bootstrap from their configuration, and let them join "
-    "with empty ones.",
+    "Send clients only to the cluster with your data. Next, stop the servers of the other one, and copy "
+    "their data directories to a safe place. Then remove bootstrap from their configuration, and let them "
+    "join with empty ones.",
     "There are two clusters: {member} and another server have each bootstrapped one.",
 )
 _RECOVERED: Final = Cause(
@@ -272,7 +272,8 @@ _RECOVERED: Final = Cause(
 _OTHER_DATA: Final = Cause(
     "other_data",
     "Take {member} out of the load balancer: {it} had this cluster's data, and has other data now. "
-    f"{CHECK_VOLUME} Keep all data directories.",
+    "Keep all data directories. Then check that its volume is mounted, and that the data directory is "
+    "correct.",
 )
 
 

@@ -56,8 +56,8 @@ FOLLOWERS_DISKS: Final = Cause(
 )
 ALL_DISKS: Final = Cause(
     "all_disks",
-    "Run iostat -x 1 on the leader and on a follower. Check the storage that they share, and whether clients "
-    "write more than usual. A restart or a new leader will not help.",
+    "Run iostat -x 1 on the leader and on a follower. Then check the storage that they share, and whether "
+    "clients write more than usual. A restart or a new leader will not help.",
     "The disks of the leader and its followers are slow.",
 )
 _LOOK_AT_ALL: Final = (

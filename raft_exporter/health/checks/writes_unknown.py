@@ -23,7 +23,12 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.leader import is_no_failover, with_sign
-from raft_exporter.health.checks.node import REFUSED_BY_ALL, all_refuse_token, servers_reject_certificates
+from raft_exporter.health.checks.node import (
+    REFUSED_BY_ALL,
+    WHETHER_RESTORED,
+    all_refuse_token,
+    servers_reject_certificates,
+)
 from raft_exporter.health.history.unproven_writes import OVERDUE_AFTER
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.write_sentences import WriteEffect
@@ -52,7 +57,7 @@ _TOKEN_REFUSED: Final = Cause(
 )
 _REFUSED_BY_ALL: Final = Cause(
     REFUSED_BY_ALL.name,
-    f"Try a write. {REFUSED_BY_ALL.step}",
+    f"Try a write. Next, check {WHETHER_RESTORED}",
     "All servers reject the sidecars' token, so no sidecar can check them.",
 )
 _CERTIFICATE_EXPIRED: Final = Cause(

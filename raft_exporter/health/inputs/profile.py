@@ -33,7 +33,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     raft_uses_api_certificate: bool = True
     """The Raft port usually has the same certificate as the API."""
     start: str = "Start {member}. If that fails, run raft-exporter doctor there to see the log."
-    start_if_down: str = "Start {it} if necessary."
+    start_if_down: str = "Then start {it} if necessary."
     """The advice to start a server after a repair, such as freeing disk space, in case it has stopped."""
     boot: str = "start it"
     """How to bring a server back if its host is off. It completes the sentence "If a host is off, ..."."""
@@ -63,7 +63,7 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     statsd_port: int = 8125
     """The advised port for telemetry. Systems that can share a host need different ones."""
     gossip_port: str = "the gossip port"
-    list_gossip: str = "List the gossip members on each server."
+    list_gossip: str = "Then list the gossip members on each server."
     join_gossip: str = "join the gossip of {other_hosts}"
     retry_join: str = "retry_join"
     old_data: str = ""

@@ -50,8 +50,8 @@ MEANINGS: Final = {
     Sign.REMOVED: Meaning(
         failure=Failure.MEMBERSHIP,
         summary="{member} {is} running, but {is} marked as removed from the cluster.",
-        step=f"Stop {{one}} {IF_SAFE}. Copy its data to a safe place. "
-        "Then {remove_peer}. To keep it, empty its directory, {rejoin}.",
+        step=f"Stop {{one}} {IF_SAFE}. Then copy its data to a safe place, and "
+        "{remove_peer}. To keep it, empty its directory, {rejoin}.",
     ),
     Sign.NOT_JOINED: Meaning(
         failure=Failure.MEMBERSHIP,
@@ -62,8 +62,8 @@ MEANINGS: Final = {
     Sign.UNLISTED: Meaning(
         failure=Failure.MEMBERSHIP,
         summary="{member} {is} not in {its} own Raft configuration.",
-        step="Check the node id of {member}, and any peers.json that {they} started with. Start the other "
-        "voters, which can elect a leader without {it}.",
+        step="Check the node id of {member}, and any peers.json that {they} started with. Then start the "
+        "other voters, which can elect a leader without {it}.",
     ),
     Sign.EXPIRED: Meaning(
         failure=Failure.INVALID_CERTIFICATE,
@@ -83,8 +83,8 @@ MEANINGS: Final = {
     Sign.CERTIFICATE_LACKS_NAME: Meaning(
         failure=Failure.UNTRUSTED_CERTIFICATE,
         summary="{member} {has} a certificate that lacks a name.",
-        step="Compare the names in the certificate on {member} with those of a working server. Issue one "
-        "with all names, and reload the server.",
+        step="Compare the names in the certificate on {member} with those of a working server. Then issue "
+        "one with all names, and reload the server.",
         at_raft_port=("its certificate lacks a name", "compare it with probe.tls.server_name"),
     ),
     Sign.NO_NEW_CONNECTIONS: Meaning(

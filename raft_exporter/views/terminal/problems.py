@@ -1,5 +1,6 @@
 """Problems in the terminal, wrapped at its width."""
 
+import re
 import textwrap
 from collections.abc import Iterator
 from typing import Final
@@ -27,6 +28,8 @@ _STYLES: Final = {
     MEASURED: "bold red",
 }
 _INDENT: Final = "  "
+_LATER: Final = re.compile(r"(?<=\.) (?=(?:Then|Next|Later|After|Only then|As a last|Without a)\b)")
+"""The place before a sentence of the advice that is no longer its first step."""
 
 
 class Paragraph:
@@ -95,8 +98,14 @@ class EffectLine:
             )
 
 
+def first_and_later(advice: str) -> tuple[str, str]:
+    """Split an advice into its first step and the rest, such as "Unseal n3." and "Then read its log."."""
+    first, *later = _LATER.split(advice, maxsplit=1)
+    return first, "".join(later)
+
+
 def problems(
-    health: HealthView, *, verdict: str = ""
+    health: HealthView, *, verdict: str = "", sets_first_step_apart: bool = False
 ) -> Iterator[Paragraph | ShellCommand | RelatedProblems]:
     """Yield a paragraph for each incident, followed by the advice on what to do. Only an outage is red.
 
@@ -104,14 +113,20 @@ def problems(
     a word, it passes the word as ``verdict``, and paragraphs of that stage get no label. A problem whose
     members may only be restarting then loses its label "waiting:" too, but its text still says "may be a
     restart".
+
+    With ``sets_first_step_apart``, the later steps of the first advice get a paragraph of their own.
     """
     styles = _STYLES | ({Severity.CRITICAL: "bold red"} if health.writes is False else {})
-    for each in problem_texts(health):
+    for number, each in enumerate(problem_texts(health)):
         stage, style = ("waiting", "") if each.waits else (each.stage, styles[each.stage])
         yield Paragraph(each.text if each.stage == verdict else f"{stage}: {each.text}", style)
         step, _, command = each.step.partition(BEFORE_COMMAND)
-        if step:
-            yield Paragraph(f"{step} Run:" if command else step, indented=True)
+        advice = f"{step} Run:" if command else step
+        first, later = first_and_later(advice) if sets_first_step_apart and not number else (advice, "")
+        if first:
+            yield Paragraph(first, indented=True)
+        if later:
+            yield Paragraph(later)
         if command:
             yield ShellCommand(command)
         if each.parts:

@@ -20,6 +20,7 @@ from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.history.writes import Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.views.terminal.problems import first_and_later
 from tests.cluster.story import unanswered
 from tests.health.alerts.profiles import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
@@ -119,16 +120,35 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
         assert "copy" in before.lower() or not after, alert.step
 
 
-def test_a_first_step_has_at_most_one_condition():
+@pytest.fixture(scope="module")
+def steps_of_causes():
     story = Sidecars()["n1"]
-    steps = {
+    return {
         of_cause(story, check, cause, profile).step
         for check in CHECKS
         for cause in (None, *check.causes)
         for profile in PROFILES.values()
     }
-    steps |= {each.step for fault in INCIDENTS.values() for each in incident(**fault)}
+
+
+def test_a_first_step_has_at_most_one_condition(steps_of_causes):
+    steps = steps_of_causes | {each.step for fault in INCIDENTS.values() for each in incident(**fault)}
     assert [step for step in steps if len(re.findall(r"(?i)\b(?:if|unless)\b", step)) > 1] == []
+
+
+ORDER = re.compile(
+    r"(?:^|\. )(?:(?:On|To) [^,]*, |Also )?(?:add|check|compare|copy|correct|find|follow|free|give|issue|let"
+    r"|list|open|ping|raise|read|reduce|renew|repair|restart(?! no)|run|send|start|stop|take|test|try|unseal"
+    r"|wait|write)\b",
+    re.IGNORECASE,
+)
+"""The beginning of a sentence that asks for an action, without a condition."""
+
+
+def test_a_first_step_has_one_action(steps_of_causes):
+    """A page about voters with different causes has one such step for each cause."""
+    firsts = {first_and_later(step)[0] for step in steps_of_causes}
+    assert sorted(step for step in firsts if len(ORDER.findall(step)) > 1) == []
 
 
 def test_voters_are_joined_with_or_only_in_a_prohibition():
