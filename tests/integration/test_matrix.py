@@ -158,6 +158,8 @@ def check_all_places(sidecar, expected, alerts=None):
         if suspected := sidecar.client.health().suspected:  # the live views show it in place of the isolation
             live = [suspected, *(each for each in (*shown, *related) if each.check != "node_isolated")]
             wanted |= {command: live for command in COMMANDS if command != "report"}
+        if sidecar.cluster().node.removed:  # this command then only refers to a member
+            wanted["recovery-plan"] = [replace(shown[0], title="Only a member", action="can tell")]
         context = from_sidecar(sidecar.client, is_beside_server=True)
         wanted["doctor"] = [as_in_doctor(each, context) for each in wanted["doctor"]]
         places = {command: missing(texts[command], wanted[command]) for command in COMMANDS}
