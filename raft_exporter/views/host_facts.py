@@ -85,12 +85,19 @@ def strongest(facts: Iterable[Fact], began: float, ended: float) -> list[Fact]:
             joined[fact.text] = (
                 replace(earlier, last=fact.last, count=earlier.count + fact.count) if earlier else fact
             )
-    return _in_turns(joined.values())
+    return _in_turns(joined.values(), began)
 
 
-def _in_turns(facts: Iterable[Fact]) -> list[Fact]:
-    """Return the strongest facts, so that one kind does not displace the others."""
-    ranked = sorted(facts, key=lambda each: (each.rank, -each.last))
+def _in_turns(facts: Iterable[Fact], began: float) -> list[Fact]:
+    """Return the strongest facts, so that one kind does not displace the others.
+
+    An error that had stopped before the problem ``began`` is weaker than one that went on.
+    """
+
+    def weakness(fact: Fact) -> tuple[bool, int, float]:
+        return fact.kind is FactKind.ERROR and fact.last < began - _JUST_AFTER, fact.rank, -fact.last
+
+    ranked = sorted(facts, key=weakness)
     waiting = {kind: iter([each for each in ranked if each.kind is kind]) for kind in FactKind}
     chosen = [*filter(None, (next(waiting[kind], None) for kind in _TURNS))][:_MOST]
     return [each for kind in FactKind for each in chosen if each.kind is kind]

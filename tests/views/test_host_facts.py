@@ -33,6 +33,10 @@ def fact(kind, text, seconds=0.0, rank=0):
             ["exit 2", "exit 1", "edit"],
         ),
         "the rank counts before the time": ([fact(EXIT, "kill", 9, 1), fact(EXIT, "OOM")], ["OOM", "kill"]),
+        "an error that goes on precedes one that has stopped": (
+            [fact(ERROR, "at the start", -58), replace(FULL, rank=1)],
+            [FULL.text, "at the start"],
+        ),
         "a change during the problem": ([fact(CHANGE, "repair", 60)], []),
         "unless an exit follows": ([fact(CHANGE, "edit", 60), fact(EXIT, "exit", 70)], ["exit", "edit"]),
         "a change long before it": ([fact(CHANGE, "edit", -301)], []),
