@@ -341,6 +341,7 @@ class HealthChecks:
             other_outage_at=self.ledger.last_fired(_besides_unresponsive, now),
             outage_page_at=self.exported.outage_at,
             doubts_writes=(WRITES_UNKNOWN.name, "") in self.findings.firing.keys() & self.exported.series,
+            was_unresponsive=(LEADER_UNRESPONSIVE.name, state.node.id) in self.findings.firing,
         )
 
     def _faults(self, voter_input: VoterInput) -> MemberFaults:

@@ -21,6 +21,7 @@ from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.inputs.durations import briefly
+from tests.health.alerts.raised import firing
 from tests.health.probing import alerts, raised, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
@@ -125,6 +126,19 @@ def test_a_request_that_waits_behind_late_writes_sends_no_second_page():
 def test_a_request_that_waits_behind_late_writes_does_not_advise_a_restart():
     (page,) = waiting_leader(has_reports=True).run(30)["n1"].verdict().notifications
     assert page.cause.name == "too_slow"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("result", [WriteResult.WORKED, WriteResult.FAILED], ids=["late", "failed"])
+def test_the_page_about_a_pause_before_the_first_late_write_stays_the_only_one_until_the_repair(result):
+    sidecars = ProbingSidecars()
+    sidecars.deaf = set(permutations(sidecars.stories, 2))
+    with_writes_of(25, sidecars.run(30)).evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert firing(sidecars.run(22)) == {"leader_unresponsive n1"}
+    sidecars.all_probes(result).evidence["n1"] = [RequestServed(served=True)]
+    for _ in range(30):
+        assert firing(sidecars.run(5)) == {"leader_unresponsive n1"}
+    assert firing(with_writes_of(0, sidecars).all_probes(WriteResult.WORKED).run(80)) == set()
 
 
 @pytest.mark.slow

@@ -109,6 +109,8 @@ class CheckInput:
     """When the page about an outage was last open. That page outlasts its problem by a minute."""
     doubts_writes: bool = False
     """Whether the check ``writes_unknown`` fired at the last update, and had an alert."""
+    was_unresponsive: bool = False
+    """Whether the check ``leader_unresponsive`` fired for this node at the last update."""
 
     @cached_property
     def status(self) -> NodeStatus | None:

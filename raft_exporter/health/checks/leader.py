@@ -339,11 +339,18 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
 
     The sidecar's own node must name the leader. If only a report names it, the sidecar does not know when it
     was elected, and would blame a successor that has just taken over.
+
+    A problem of this node goes on while writes are late, or its own probe fails and no report refutes that.
+    For example, the first late write looks like a hang, and pages. The API's next answer is no repair.
     """
-    since, leader = inputs.writes.probes.failing_since, inputs.leader.id
-    if leader is not None and leader in inputs.state.members and is_no_failover(inputs, since):
-        cause = PROBES_FAIL if inputs.writes.probes.late is None else _TOO_SLOW
-        yield Finding(peer=leader, since=since, raise_after=0.0, cause=cause)
+    probes, leader, own = inputs.writes.probes, inputs.leader.id, inputs.state.node.id or ""
+    cause = PROBES_FAIL if probes.late is None else _TOO_SLOW
+    is_late = probes.late is not None and leader in {None, own}  # an API that pauses names no leader
+    is_suspected = probes.suspected_since is not None and leader == own
+    if leader is not None and leader in inputs.state.members and is_no_failover(inputs, probes.failing_since):
+        yield Finding(peer=leader, since=probes.failing_since, raise_after=0.0, cause=cause)
+    elif inputs.was_unresponsive and (is_late or is_suspected):
+        yield Finding(peer=own, raise_after=0.0, cause=cause)
 
 
 def is_no_failover(inputs: CheckInput, since: float | None) -> bool:
