@@ -398,8 +398,8 @@ def _unserved(inputs: CheckInput) -> Iterator[Finding]:
     # and the leader is not to blame.
     if inputs.failing and inputs.sidecar.api_may_wait:
         return
-    # A leader that completes writes late is slow, and not hung. Any request can wait behind such writes: on
-    # Vault, a write locks a part of the cache, which may hold the sidecar's token.
+    # A leader that completes writes late is slow, and not hung. Any request can wait behind such writes. For
+    # example, a write locks a part of the server's cache, which may hold the sidecar's token.
     if inputs.writes.probes.late is not None:
         return
     since = max(node.unserved_since, own.detected.since)

@@ -272,8 +272,8 @@ _RECOVERED: Final = Cause(
 _OTHER_DATA: Final = Cause(
     "other_data",
     "Take {member} out of the load balancer: {it} had this cluster's data, and has other data now. "
-    "Keep all data directories. Then check that its volume is mounted, and that the data directory is "
-    "correct.",
+    "Keep all data directories. Then check that the volume is mounted on {member}, and that the data "
+    "directory is correct.",
 )
 
 

@@ -100,7 +100,7 @@ def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence
     assert causes(story)["quorum_lost"] == cause
     step = story.verdict().suspected[0].step
     assert "Do not remove members or delete data." in step
-    assert ("Unseal" in step) is (system == "vault")
+    assert ("unseal" in step.lower()) is (system == "vault")
 
 
 def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
