@@ -101,7 +101,7 @@ def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_name
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("fault", "step"),
-    [("sealed", "Unseal"), ("host", "network"), ("firewall", "On n3 (10.0.0.3), check the firewall")],
+    [("sealed", "unseal those"), ("host", "network"), ("firewall", "On n3 (10.0.0.3), check the firewall")],
 )
 def test_a_voter_that_crashes_does_not_hide_the_first_step_for_another_one(fault, step):
     sidecars = with_profile(profile_of("vault", auto_unseal=False))
