@@ -88,7 +88,7 @@ class Cluster:
         return ids.index(until("one leader", agreed, PATIENCE).pop())
 
     def until_healthy(self):
-        """Wait until all members are online and no check is active. Return the leader."""
+        """Wait until all members are online and have caught up, and no check is active. Return the leader."""
 
         def runs():
             for server in self.servers:
@@ -100,6 +100,8 @@ class Cluster:
         until("each server has a leader", runs, PATIENCE)
         self.until_state("online")
         self.wait("no problem", self.sidecars, has_only_earlier_faults)
+        # The leader retries a member only seconds after its return. A fault meanwhile would be a second one.
+        self.wait("caught up", self.described, has_equal_logs)
         return self.leader()
 
     def complaints(self):
@@ -130,6 +132,11 @@ def has_only_earlier_faults(view):
     """A member that the test has hit four times is flapping, and puts the quorum at risk for five minutes."""
     active = checks(view).keys() - {"leader_unstable"}
     return not active or ("peer_flapping" in active and active <= {"peer_flapping", "quorum_at_risk"})
+
+
+def has_equal_logs(view):
+    """A program that does not show its log counts as caught up."""
+    return len({each.last_log_index for each in view.members} - {None}) <= 1
 
 
 def checks(view):
