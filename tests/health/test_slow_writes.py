@@ -142,6 +142,22 @@ def test_the_page_about_a_pause_before_the_first_late_write_stays_the_only_one_u
 
 
 @pytest.mark.slow
+def test_a_leader_that_answers_again_is_not_ok_before_a_probe_works():
+    """While its API was away, the probe got no connection. The next one waits for a slow disk."""
+    sidecars = ProbingSidecars()
+    sidecars.deaf = set(permutations(sidecars.stories, 2))
+    sidecars.run(30).all_probes(WriteResult.FAILED).unreceived = {"n1"}
+    sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert firing(sidecars.run(22)) == {"leader_unresponsive n1"}
+    sidecars.evidence["n1"] = [RequestServed(served=True)]
+    for seconds in range(120):
+        sidecars.unreceived = {"n1"} if seconds < 20 else set()
+        assert firing(sidecars.run(1)) == {"leader_unresponsive n1"}
+        assert "ok" not in sidecars.statuses()
+    assert firing(sidecars.all_probes(WriteResult.WORKED).run(80)) == set()
+
+
+@pytest.mark.slow
 def test_a_ticket_that_is_not_sent_yet_gives_way_to_the_page():
     sidecars = with_writes_of(1.5).run(97)
     assert (raised(sidecars), alerts(sidecars)) == ({TICKET}, set())

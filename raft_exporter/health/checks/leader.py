@@ -426,6 +426,9 @@ def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
     if finding.cause is _NO_COMMITS:
         return has_commits(inputs, finding)
     if finding.cause in {None, _AUDIT, _API_DOWN}:
+        own_fails = inputs.sidecar.write_probe is not None and inputs.sidecar.write_probe.has_failed
+        if node.role is Role.LEADER and own_fails and inputs.writes.probes.none_works_since is not None:
+            return False  # an answer of the API does not show that the leader accepts writes again
         return _serves_or_follows(inputs) or inputs.now - node.requested_at < _SLOW_ANSWER
     if finding.cause in {connections.PORT_OF_LEADER, connections.NOT_FORWARDED, connections.NOT_IN_GOSSIP}:
         return connections.most_reach_leader(inputs, finding)
