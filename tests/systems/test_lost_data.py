@@ -2,8 +2,10 @@
 
 import os
 import re
+import sqlite3
 import subprocess
 import time
+from contextlib import closing
 
 import pytest
 import yaml
@@ -49,6 +51,8 @@ class Operator:
         self.keys = losses.write(cluster.leader(), "old", 20)
         require("the rules see all voters", lambda: self._alerting.sees_whole(SCRAPED))
         self.until_healthy()
+        # A new sidecar needs two readings, two seconds apart, until it knows which data it watches.
+        require("the sidecars know the data", lambda: all(map(stored_identity, cluster.servers)))
 
     def run(self, server, *arguments):
         words = [*self.cluster.exporter, *arguments, "--url", self.cluster.sidecars[server.id].url]
@@ -114,6 +118,12 @@ def operator(system, home):
     operator = Operator(system, home)
     yield operator
     operator.print_notifications()
+
+
+def stored_identity(server):
+    """Return the identity of the data that a server's sidecar has stored. None if it has none."""
+    with closing(sqlite3.connect(f"file:{server.store}/raft-exporter.db?mode=ro", uri=True)) as database:
+        return database.execute("SELECT max(json_extract(value, '$.identity[0]')) FROM history").fetchone()[0]
 
 
 def text_of(alert):
