@@ -51,7 +51,7 @@ class Roster:
     Each voter has a seat. When a voter leaves, its seat is vacant until a new voter fills it.
     """
 
-    def __init__(self, configured: int | None = None) -> None:
+    def __init__(self, configured: int | None = None, *, has_new_id: bool = False) -> None:
         self.configured = configured
         """The setting ``cluster.expected_voters``, or None. It takes precedence over any other size."""
         self.bootstrap_expect = 0
@@ -63,6 +63,8 @@ class Roster:
         """The voters that have left the cluster and are not replaced yet, by id, the oldest first."""
         self.is_adopted = False
         """Whether the intended voters came from other sidecars' reports, which may be unauthenticated."""
+        self._has_new_id = has_new_id
+        """Whether the node has got a new id. The removed members may then be those of a former cluster."""
         self._size = 0
         self._voters: dict[str, Seat] = {}
         self._cluster_id = ""
@@ -95,7 +97,7 @@ class Roster:
         self.bootstrap_expect, self._now = opinion.expected_voters or 0, now
         is_other_cluster = opinion.cluster_id and self._cluster_id not in {"", opinion.cluster_id}
         if not self._size or is_other_cluster:
-            self._begin([*voters, *removed], now)
+            self._begin(voters if self._has_new_id else [*voters, *removed], now)
         self._cluster_id = opinion.cluster_id or self._cluster_id
         before, self._voters = self._voters, {seat.id: seat for seat in voters}
         self.vacancies |= {peer: before[peer] for peer in sorted(before.keys() - self._voters.keys())}

@@ -973,7 +973,7 @@ class ClusterState:
         if identity.id != node.id:
             if node.id is not None:
                 self.members.forget_restored(now)
-                self.mutes, self.roster = Mutes(), Roster(self.roster.configured)
+                self.mutes, self.roster = Mutes(), Roster(self.roster.configured, has_new_id=True)
                 self._is_of_former_id = True
             elif self.configuration is None and node.address != identity.id:
                 # Until now, the node was listed by its address. Dropping that entry is not a removal.

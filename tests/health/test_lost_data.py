@@ -10,7 +10,7 @@ from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import ending_word
 from raft_exporter.views import metrics
 from raft_exporter.views.verdict_metrics import VerdictMetrics
-from tests.cluster.story import refused
+from tests.cluster.story import probe, refused
 from tests.health.sidecars import Sidecars
 
 PAGE = "data_lost", ""
@@ -232,6 +232,22 @@ def test_a_foreign_voter_that_has_stopped_is_not_missed_after_a_rebuild_with_new
     cluster.run(3)
     story.take(NodeIdentity(new.id, new.address), Configuration((new, *cluster.servers[1:3])))
     cluster.run(3).serve("old").run(3)
+    assert (story.table.roster.size, "n4" in story.table.members) == (3, False)
+
+
+@pytest.mark.parametrize("order", [1, -1], ids=["the id first", "the members first"])
+def test_a_foreign_voter_that_has_stopped_is_not_missed_if_the_old_data_led_before_the_rebuild(order):
+    cluster = taken_over()
+    story, new = cluster["n1"], replace(cluster.servers[0], id="new")
+    story.take(Configuration(cluster.servers[:4]))
+    cluster.rewrite = lambda report: replace(report, roster=None)  # the other nodes are new too
+    cluster.evidence["n1"] = [probe("n4")]
+    cluster.run(5).evidence["n1"] = [refused("n4")]
+    cluster.run(3).serve("old").run(10)
+    assert (story.table.members["n4"].detected.state, story.table.history.loss) == ("offline", None)
+    others = (replace(each, id=f"new-{each.id}") for each in cluster.servers[1:3])
+    story.take(*[NodeIdentity(new.id, new.address), Configuration((new, *others))][::order])
+    cluster.run(3)
     assert (story.table.roster.size, "n4" in story.table.members) == (3, False)
 
 
