@@ -31,7 +31,7 @@ FROM ${BASE}
 
 LABEL org.opencontainers.image.title="raft-exporter" \
       org.opencontainers.image.description="Prometheus exporter for clusters that use HashiCorp Raft" \
-      org.opencontainers.image.version="0.11.0" \
+      org.opencontainers.image.version="0.12.0" \
       org.opencontainers.image.licenses="Apache-2.0"
 ENV PATH=/opt/raft-exporter/bin:$PATH PYTHONUNBUFFERED=1
 COPY --from=build /opt/raft-exporter /opt/raft-exporter

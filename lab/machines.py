@@ -348,5 +348,5 @@ def _package(source, home, path_on_machine):
     for name, script in {"postinst": "postinstall", "prerm": "preremove", "postrm": "postremove"}.items():
         Path(shutil.copy(source / settings["scripts"][script], tree / "DEBIAN" / name)).chmod(0o755)
     package = home / f"raft-exporter_{version}_all.deb"
-    subprocess.run([find("dpkg-deb"), "--build", tree, package], check=True, capture_output=True)
+    subprocess.run([find("dpkg-deb"), "-Znone", "--build", tree, package], check=True, capture_output=True)
     return package

@@ -18,6 +18,7 @@ RELEASES: Final = {
     "0.8.0": "b5375264",
     "0.9.0": "84087e5f",
     "0.10.0": "89c4b1e3",
+    "0.11.0": "dc4cce77",
 }
 """The commit or tag of each version, oldest first. The first three all call themselves 0.1.0."""
 

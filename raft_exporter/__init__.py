@@ -1,3 +1,3 @@
 """raft-exporter: a Prometheus sidecar for nodes that embed hashicorp/raft."""
 
-__version__ = "0.11.0"
+__version__ = "0.12.0"

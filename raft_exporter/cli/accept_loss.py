@@ -47,5 +47,5 @@ def accept_loss(client: SidecarClient, *, announce: bool, reason: str | None, au
     if lacking:
         show(
             f"No sidecar on {listed(lacking)} confirms it. A sidecar that is down learns it from the others. "
-            "If one runs there, and is not of version 0.10.0, run this command there too."
+            "If one runs there, run this command there too."
         )

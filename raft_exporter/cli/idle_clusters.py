@@ -14,8 +14,8 @@ from raft_exporter.web.client import SidecarClient
 _PAUSE: Final = 2.0
 """Seconds between two requests to one sidecar."""
 _DENIED: Final = {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN}
-_UNSUPPORTED: Final = {HTTPStatus.NOT_FOUND, HTTPStatus.CONFLICT}
-"""The answers of a sidecar of 0.10.0, and of one whose system has no token to renew."""
+_UNSUPPORTED: Final = HTTPStatus.CONFLICT
+"""The answer of a sidecar whose system has no token to renew."""
 
 
 class IdleClusters:
@@ -39,8 +39,8 @@ class IdleClusters:
         return advice
 
     def _failed(self, system: str, error: ClientError) -> None:
-        if error.status in _DENIED | _UNSUPPORTED:
+        if error.status in {*_DENIED, _UNSUPPORTED}:
             self._due[system] = float("inf")
-        if error.status not in _UNSUPPORTED and system not in self._shown:
+        if error.status != _UNSUPPORTED and system not in self._shown:
             self._shown.add(system)
             show(f"raft-exporter: warning: can't cause a write in the idle cluster: {error}", err=True)

@@ -832,9 +832,6 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """Whether the leader's sidecar has stopped reporting. A new sidecar can't know that there was one."""
     told: Rows[Told] = ()
     """The open alerts of the reporting sidecar. The other sidecars give theirs the same labels."""
-    covering: Rows[tuple[Id, Name]] = ()
-    departed: Rows[Id] = ()
-    """The parts of ``told`` that sidecars of 0.10.0 read, and that their evidence files have."""
     outage_age: Age | None = None
     """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
     restart_time: Age | None = None

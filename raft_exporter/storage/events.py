@@ -4,9 +4,11 @@
 """
 
 import math
+import re
 from collections import deque
 from collections.abc import Iterable
 from enum import StrEnum
+from typing import Final, Self
 
 import msgspec
 from msgspec import Struct
@@ -16,9 +18,13 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.health.problems.problem import OpenedAlert
 
+_KIND: Final = re.compile(r"[a-z0-9_]{1,64}")
+
 
 class EntryKind(StrEnum):
-    """The kind of an event. Add no kind in this release: the commands of 0.10.0 refuse an unknown one."""
+    """The kind of an event. A later release may add kinds, so a reader must accept unknown ones."""
+
+    # Add no kind while 0.11.0 is the last release: its commands and its database refuse an unknown one.
 
     STARTED = "started"
     """The sidecar started."""
@@ -38,6 +44,20 @@ class EntryKind(StrEnum):
     """An override was set. Or a person has accepted a loss of data: the event then has only a ``summary``."""
     OVERRIDE_CLEARED = "override_cleared"
     OVERRIDE_EXPIRED = "override_expired"
+
+    @classmethod
+    def _missing_(cls, value: object) -> Self | None:
+        """Return a kind of a later release. It keeps its text, but is no member of this enumeration."""
+        if not isinstance(value, str) or not _KIND.fullmatch(value):
+            return None
+        kind = str.__new__(cls, value)
+        kind._name_, kind._value_ = value.upper(), value
+        return kind
+
+    @property
+    def is_known(self) -> bool:
+        """Whether this release knows what an event of this kind means."""
+        return self.name in EntryKind.__members__
 
 
 class LastState(Struct, frozen=True):

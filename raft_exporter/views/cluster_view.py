@@ -238,8 +238,6 @@ class ReporterView(Struct, frozen=True):
 
     The limit is longer than for ``credible``, so that a late report does not make the links flicker.
     """
-    empty_for_last_release: dict[str, Any] = field(name="sees", default_factory=dict)
-    """The commands of 0.10.0 refuse a reporter without this key. Delete it after the release of 0.11.0."""
 
 
 class CheckView(Struct, frozen=True):

@@ -30,7 +30,7 @@ class DueAlert(NamedTuple):
     end: float
     problems: tuple[Period, ...]
     record: DatedAlert | None = None
-    """What a sidecar has recorded of the alert. None for a suspicion, and for a sidecar of 0.10.0."""
+    """What a sidecar has recorded of the alert. None for a suspicion, and in events from before 0.11.0."""
     is_further: bool = False
     """Whether it follows another alert of the same problem, for a graver effect or a further voter."""
     is_replaced: bool = False

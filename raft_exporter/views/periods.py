@@ -49,7 +49,7 @@ class Period(Struct, frozen=True):
     False if it is still active, has turned into another problem, or was lost in a restart of the sidecar.
     """
     alerts: tuple[DatedAlert, ...] = ()
-    """Each alert of the problem, oldest first. The sidecars of 0.10.0 record only ``alerted``."""
+    """Each alert of the problem, oldest first. Events from before 0.11.0 have only ``alerted``."""
 
 
 def pause_at(pauses: Sequence[Span], at: float) -> Span | None:

@@ -51,6 +51,8 @@ def index(number: int | None) -> str:
 def sentence(entry: Entry) -> str:
     """Describe an event in one sentence."""
     name = entry.name or entry.peer
+    if not entry.kind.is_known:
+        return ": ".join(filter(None, (name, entry.kind.replace("_", " "), entry.summary)))
     if entry.override is not None:
         return _override_event(entry.kind, entry.override, entry.name or entry.override.peer)
     if entry.kind is EntryKind.CHECK_CLEARED:

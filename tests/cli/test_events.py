@@ -4,6 +4,7 @@ import json
 from contextlib import ExitStack
 from unittest.mock import DEFAULT, Mock
 
+import msgspec
 import pytest
 
 from raft_exporter.cli.events import Follower
@@ -131,3 +132,16 @@ def test_a_lost_connection_during_a_restart_loses_no_events(sidecar):
 def test_many_events_are_not_mistaken_for_a_restart(sidecar, clock):
     join(sidecar, "n1")
     assert follow(clock, {1: lambda: join(sidecar, *["n2"] * 1500)}) == (joined("n1", *["n2"] * 1000), [])
+
+
+def test_an_event_of_a_later_release_is_shown_with_its_own_kind(sidecar):
+    later = {"id": 0, "at": AT, "kind": "volume_accepted", "peer": "n2", "summary": "by ann"}
+    sidecar.event_log.add(msgspec.convert(later, Entry))
+    assert printed("events") == f"{local_time(AT)}  n2: volume accepted: by ann\n"
+    assert json.loads(printed("events", "--json"))["kind"] == "volume_accepted"
+
+
+@pytest.mark.parametrize("kind", ["", "two words", "\x1b[31m", "x" * 65, 7])
+def test_a_kind_that_no_release_can_have_is_refused(kind):
+    with pytest.raises(msgspec.ValidationError):
+        msgspec.convert({"id": 0, "at": AT, "kind": kind}, Entry)

@@ -41,7 +41,7 @@ def test_a_plain_question_and_another_refusal_cause_no_write(requests_mock, cloc
 
 
 @pytest.mark.parametrize(
-    ("status", "requests", "warnings"), [(401, 1, 1), (403, 1, 1), (404, 1, 0), (409, 1, 0), (503, 5, 1)]
+    ("status", "requests", "warnings"), [(401, 1, 1), (403, 1, 1), (409, 1, 0), (503, 5, 1)]
 )
 def test_without_a_renewal_the_command_waits_for_another_write(
     requests_mock, clock, status, requests, warnings

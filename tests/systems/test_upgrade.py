@@ -16,8 +16,6 @@ pytestmark = [pytest.mark.part("year"), pytest.mark.usefixtures("namespaces")]
 
 SETTLED = 90.0
 """Seconds in which a ticket would arrive: a minute for its check, and Alertmanager's wait."""
-NEW_FIELDS = {"alerts", "last_run"}
-"""The fields of an event that the last release does not know."""
 
 
 def install(host, package, version):
@@ -68,8 +66,7 @@ def test_a_server_that_dies_during_the_upgrade_pages_once_and_a_host_can_roll_ba
             require("the page resolves", lambda: len(heard(receiver)) > 1, seconds=300)
             events = events_on(first)
             install(first, released, LAST_RELEASE)
-            known = [{key: each[key] for key in each.keys() - NEW_FIELDS} for each in events]
-            assert events_on(first)[: len(events)] == known
+            assert events_on(first)[: len(events)] == events
             within(SETTLED, lambda: len(heard(receiver)) > 2)
 
         assert heard(receiver) == [("pager", "RaftQuorumAtRisk", state) for state in ("firing", "resolved")]

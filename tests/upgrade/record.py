@@ -4,20 +4,22 @@ The release itself writes each file. ``releases.py`` says where they go.
 """
 
 import asyncio
+import io
 import json
 import shutil
 import subprocess
 import sys
+import tarfile
 from contextlib import closing
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-import trustme
-
 from lab.commits import extract
 from lab.home import Home
 from lab.machines import booted, released_package
-from lab.walkthrough import JOIN_FILE, WITH_TLS, clusters_on, issue_from
+from lab.programs import find
+from lab.waiting import require
+from lab.walkthrough import JOIN_FILE, clusters_on
 from tests.systems.setup_hosts import CONFIG, YES
 from tests.upgrade import surface
 from tests.upgrade.fake_cluster import LONG, fake_cluster
@@ -75,25 +77,49 @@ def record_bundle(package: Path, path: Path, to: Path) -> None:
         words = ("override", "set", "n3", "ignore", "--reason", "new disk", "--author", "ann")
         assert version.run(*words, "--url", version.url)[0] == 0
         assert version.run("bundle", "--to", str(path / "bundle.tar.gz"), "--url", version.url)[0] == 0
-    shutil.copyfile(path / "bundle.tar.gz", to / "bundle.tar.gz")
+    copy_with_paths(path / "bundle.tar.gz", to / "bundle.tar.gz", {path: "/var/lib"})
 
 
-def record_setup(version: str, home: Path, to: Path, options: str = f" --write-probe{WITH_TLS}") -> None:
-    """Keep the join file and the configuration that ``setup`` writes beside a secured Vault.
-
-    Each secret in the join file is replaced by a text of the same length.
-    """
+def record_host(version: str, home: Path, to: Path) -> None:
+    """Keep the files of a host on which ``setup`` has run beside a secured Vault, which is then killed."""
     with booted(1, home, "vault") as (host,), clusters_on([host], home, "vault"):
         host.run(f"apt install {released_package(home, version)}")
-        issue_from(trustme.CA(), host)
-        host.run(YES + options)
-        text = (host.root / JOIN_FILE).read_text()
-        for name, content in json.loads(text)["raft_exporter_join"]["vault"]["files"].items():
-            if not content.startswith("-----BEGIN CERTIFICATE"):
-                secret = content.strip()
-                text = text.replace(json.dumps(secret)[1:-1], f"example-{name}".ljust(len(secret), "x"))
-        (to / "raft-exporter.join").write_text(text)
+        host.run(YES)
+        (to / "raft-exporter.join").write_text(without_secrets((host.root / JOIN_FILE).read_text()))
         shutil.copyfile(host.root / CONFIG, to / "raft-exporter.yml")
+        require("the cluster is healthy", lambda: host.sh("raft-exporter health").stdout.startswith("ok"))
+        host.run("systemctl kill --signal KILL vault")
+        require(
+            "the sidecar finds the outage", lambda: "quorum_lost" in host.run("raft-exporter events --json")
+        )
+        host.run("raft-exporter bundle --to bundle.tar.gz && systemctl stop raft-exporter")
+        usual = {Path(find("vault")).parent: "/usr/bin", home: "/etc"}
+        copy_with_paths(host.root / "root/bundle.tar.gz", to / "host-bundle.tar.gz", usual)
+        (database,) = host.root.glob("var/lib/raft-exporter/*.db")
+        shutil.copyfile(database, to / "host-state.db")
+
+
+def copy_with_paths(bundle: Path, to: Path, paths: dict[Path, str]) -> None:
+    """Copy a bundle, and replace the folders of this machine in its JSON files."""
+    with tarfile.open(bundle) as source, tarfile.open(to, "w:gz") as target:
+        for member in source:
+            content = source.extractfile(member).read()
+            for folder, usual in paths.items() if member.name.endswith(".json") else ():
+                content = content.replace(bytes(folder), usual.encode())
+            member.size = len(content)
+            target.addfile(member, io.BytesIO(content))
+
+
+def without_secrets(text: str) -> str:
+    """Return a join file with other tokens and passwords of the same length.
+
+    The key of the CA stays, because later versions must be able to sign with it. No cluster trusts that CA.
+    """
+    for name, content in json.loads(text)["raft_exporter_join"]["vault"]["files"].items():
+        if not content.startswith("-----BEGIN CERTIFICATE"):
+            secret = content.strip()
+            text = text.replace(json.dumps(secret)[1:-1], f"example-{name}".ljust(len(secret), "x"))
+    return text
 
 
 def main(version: str) -> None:
@@ -115,7 +141,7 @@ def main(version: str) -> None:
         asyncio.run(record_sidecar(checkout, folder("sidecar"), to))
         asyncio.run(record_reports(checkout, folder("reports"), to))
         record_bundle(checkout, folder("bundle"), to)
-        record_setup(version, folder("setup"), to)
+        record_host(version, folder("host"), to)
 
 
 if __name__ == "__main__":

@@ -18,15 +18,7 @@ SETTLE = 20.0
 """Seconds for which the versions can differ, because they detect a fault at different times."""
 
 METRICS = {name.split()[1] for name in documented("metric")}
-REMOVED = re.compile(
-    r"[.=](dwell|penalty_half_life|rise|rise_span_max|refusals|probe_failures|flapping_(above|below))\b"
-    r"|\.said_after$|\.reporters\[]\.sees\."
-    r"|\.evidence\.(connected|run_count|heartbeat_lag|witness_unanswered)$"
-    r"|reason=(address|failed_logins|handshake|header|malformed|not_local|shed|unread),source=http"
-    r"|reason=(dropped_by_kernel|not_text),source=telemetry|reason=url,source=report"
-    # A page covers the tickets about the dead voters.
-    r"|raft_cluster_alert\{.*raft_severity=warning"
-)
+REMOVED = re.compile(r"\.reporters\[]\.sees$")
 """The fields and series that the changelog lists as removed."""
 
 

@@ -29,7 +29,7 @@ OVERRIDES = {"n3": "", "n4": "ignore"}
 
 EVENTS = ["started", *["state"] * 4, "override_set", "override_cleared", "override_set", "state"]
 
-NOT_REPLAYED = {".assessment.api_expired"}
+NOT_REPLAYED = {".assessment.api_expired", ".assessment.covering", ".assessment.departed"}
 """Fields of old reports that only the health checks have read. A replay does not run those checks."""
 
 
@@ -39,7 +39,7 @@ def since(first):
     return pytest.mark.parametrize("release", names[names.index(first) :], indirect=True)
 
 
-with_bundle, with_setup = since("0.1.0-2"), since("0.5.0")
+with_bundle, with_setup, with_host = since("0.1.0-2"), since("0.5.0"), since("0.11.0")
 
 
 @pytest.fixture(params=RELEASES)
@@ -74,6 +74,26 @@ def test_a_database_keeps_its_members_overrides_and_events(path):
             assert new | old == new, "all fields keep their values"
     database.write(path, stored, StoreConfig())
     assert database.load(path, len(stored.events)) == (stored, 0)
+
+
+@with_host
+def test_the_database_of_a_host_keeps_its_history_and_its_problems(release, tmp_path):
+    path = Path(shutil.copy(release / "host-state.db", tmp_path))
+    (history,), (problems,) = values(path, "history"), values(path, "problems")
+    assert history["identity"]
+    assert history["mark"]
+    assert problems["problems"]
+    stored, unreadable = database.load(path, 2000)
+    assert unreadable == 0
+    for old, new in (history, stored.history), (problems, stored.problems):
+        assert set(lost(old, json.loads(msgspec.json.encode(new)))) == set()
+
+
+def test_a_database_keeps_an_event_of_a_later_release(first_database):
+    """That database is left after a rollback."""
+    change(first_database, "UPDATE journal SET value = json_set(value, '$.kind', 'new_kind') WHERE id = 2")
+    stored, unreadable = database.load(first_database, 2000)
+    assert (stored.events[1].kind, unreadable) == ("new_kind", 0)
 
 
 async def test_a_damaged_database_is_kept_aside(path, caplog):
@@ -144,6 +164,11 @@ def test_the_report_of_a_bundle_has_its_incident(release):
     for words in ("sidecars of n1, n2.", "n3 is offline", "n2 is offline", "ann set override ignore for n3"):
         assert words in text
     assert re.search("RaftQuorumLost|quorum_lost", text)
+
+
+@with_host
+def test_the_report_of_a_bundle_has_the_facts_about_its_host(release):
+    assert "SIGKILL" in printed("report", release / "host-bundle.tar.gz")
 
 
 @with_setup

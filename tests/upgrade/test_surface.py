@@ -10,17 +10,9 @@ from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
 
 REMOVED = {
-    "command rules --earlier-series": "--earlier-series",
-    "variable RAFT_EXPORTER_RULES_EARLIER_SERIES": "--earlier-series",
-    "metric raft_cluster_alert {raft_part_of}": "raft_part_of",
-    "alert RaftExporterOutdated": "RaftExporterOutdated",
-    **{
-        f"route GET /api/v1/report > .{field}": "/api/v1/report"
-        for field in (
-            "assessment.api_expired",
-            *("node.role", "node.term", "sidecars"),
-        )
-    },
+    "route GET /api/v1/cluster > .reporters[].sees": "`reporters[].sees`",
+    "route GET /api/v1/report > .assessment.covering": "`assessment.covering`",
+    "route GET /api/v1/report > .assessment.departed": "`assessment.departed`",
 }
 """What this version has removed on purpose: the start of its names, and the words in the changelog."""
 

@@ -447,11 +447,6 @@ def test_every_field_of_an_answer_is_documented(struct):
     assert set(struct.__struct_encode_fields__) <= words(API)
 
 
-def test_a_reporter_has_the_key_that_the_commands_of_the_last_release_require():
-    reporter = cluster_view.ReporterView("n1", 0.2, isolated=False, credible=True)
-    assert msgspec.to_builtins(reporter)["sees"] == {}
-
-
 def test_every_word_that_an_answer_can_have_is_documented():
     assert {str(kind) for kind in EntryKind} | set(FORCED) <= words(API)
     assert {str(role) for role in Role} <= words(API)

@@ -24,7 +24,7 @@ job "raft-exporter" {
       }
       artifact {
         # Make this file with `make archive`, and put it on a server of yours.
-        source = "https://files.example.org/raft-exporter-0.11.0-linux-amd64.tar.gz"
+        source = "https://files.example.org/raft-exporter-0.12.0-linux-amd64.tar.gz"
       }
       resources {
         cpu    = 50

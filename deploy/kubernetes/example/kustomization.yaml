@@ -14,5 +14,5 @@ configMapGenerator:
     files: [raft-exporter.yml]
 images:
   # Set your own images, built with `docker build .` and `docker build observer`.
-  - {name: raft-exporter, newName: registry.example.org/raft-exporter, newTag: 0.11.0}
-  - {name: raftnode, newName: registry.example.org/raftnode, newTag: 0.11.0}
+  - {name: raft-exporter, newName: registry.example.org/raft-exporter, newTag: 0.12.0}
+  - {name: raftnode, newName: registry.example.org/raftnode, newTag: 0.12.0}

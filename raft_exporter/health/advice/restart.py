@@ -80,7 +80,7 @@ class RestartAdvice(Struct, frozen=True):
     unchecked: str = ""
     """What the answer "safe" assumes without proof, such as that the other voters can reach each other.
 
-    It is set if the program, the settings or the version of a sidecar can't give a proof.
+    It is set if the program or the settings can't give a proof.
     """
     evidence: str = ""
     """What the answer "safe" rests on."""

@@ -1,8 +1,8 @@
 """Weighs what each voter has recently proven. A voter without its proofs does not count during a restart.
 
 A proof is something that the voter's own sidecar has observed, with its age. That no bad sign is known is no
-proof: in an idle cluster, a hung disk shows none. If the program, the settings or the sidecar's version can't
-give a proof, the voter counts, and the answer names the assumption.
+proof: in an idle cluster, a hung disk shows none. If the program or the settings can't give a proof, the
+voter counts, and the answer names the assumption.
 """
 
 from collections import defaultdict
@@ -88,10 +88,9 @@ class VoterProofs:
         state, now = self._asked.state, self._asked.now
         received = self._asked.verdict.vote.recent.get(peer)
         if received is None:
-            # The death of a sidecar must not turn a no into a yes. One of 0.10.0 never had the proofs.
-            last = state.reports.latest().get(peer)
-            had_proofs = last.assessment.proofs is not None if last else state.members[peer].has_sidecar
-            return Lack.REPORT if had_proofs and self._asked.health.sidecar.uses_reports else None
+            # The death of a sidecar must not turn a no into a yes. A voter that never had one still counts.
+            had_sidecar = peer in state.reports.latest() or state.members[peer].has_sidecar
+            return Lack.REPORT if had_sidecar and self._asked.health.sidecar.uses_reports else None
         proofs, report_age = received.assessment.proofs or ReportedProofs(), now - received.at
         if proofs.entry_age is not None and proofs.entry_age + report_age < _RECENT_ENTRY:
             self._entry_ages[peer] = proofs.entry_age + report_age

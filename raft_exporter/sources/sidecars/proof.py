@@ -30,8 +30,7 @@ MIN_SECRET: Final = 16
 """The minimum length of a secret. The receiver of a signed request could guess a shorter one offline."""
 _MAX_SECRET: Final = 1024
 _AUTHORIZATION: Final = re.compile(
-    rf"(?i:{SCHEME}) nonce=([0-9a-f]{{32}})(?:, member=([A-Za-z0-9._~%-]{{1,3072}}))?"
-    r", proof=([0-9a-f]{64})(?:, previous=([0-9a-f]{64}))?"
+    rf"(?i:{SCHEME}) nonce=([0-9a-f]{{32}}), proof=([0-9a-f]{{64}})(?:, previous=([0-9a-f]{{64}}))?"
 )
 
 Secrets: TypeAlias = Sequence[Secret]
@@ -77,9 +76,8 @@ def verify_request(authorization: str | None, keys: Secrets) -> VerifiedRequest 
     found = _AUTHORIZATION.fullmatch(authorization or "")
     if found is None:
         return None
-    nonce, member, *proofs = found.groups("")
-    # After a response with status 401, a sidecar of 0.10.0 also names the member, and signs that name too.
-    about = (f"{nonce}\n{member}" if member else nonce).encode()
+    nonce, *proofs = found.groups("")
+    about = nonce.encode()
     for secret in keys:
         expected = _mac(secret, _REQUEST_LABEL, about)
         if any(_same(proof, expected) for proof in proofs):

@@ -304,7 +304,7 @@ def encode(
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
         checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
-        assessment=None if report.assessment is None else _on_wire(_for_0_10_0(report.assessment)),
+        assessment=None if report.assessment is None else _on_wire(report.assessment),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
         host_names={peer: name for peer, name in report.host_names[:MAX_ENTRIES] if is_text(peer, MAX_ID)},
@@ -384,22 +384,6 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
     )
 
 
-def _for_0_10_0(assessment: Assessment) -> Assessment:
-    """Return an assessment in the form that sidecars of 0.10.0 expect, for an upgrade host by host.
-
-    - The key ``blind`` also lists the checks in ``unsure``. This version reads both forms.
-    - The key ``leaderless`` is sent even if it is false. Without it, 0.10.0 drops the sender's signs. So the
-      assessment must not be encoded with ``omit_defaults``.
-    - The keys ``covering`` and ``departed`` have the open alerts, and the voters in their label ``missing``.
-    """
-    return replace(
-        assessment,
-        abstains=tuple(sorted({*assessment.abstains, *assessment.cant_tell})),
-        covering=tuple(each.key for each in assessment.told),
-        departed=tuple(peer for each in assessment.told for peer in each.missing),
-    )
-
-
 def _on_wire(value: Any) -> Any:
     """Return an assessment, or a part of it, as its wire type.
 
@@ -435,9 +419,8 @@ def _decode_assessment(received: _Assessment | None) -> Assessment | None:
     acceptance = history.acceptance if history else None
     return replace(
         assessment,
+        # Sidecars of 0.11.0 list these checks twice.
         abstains=tuple(sorted(set(assessment.abstains) - set(assessment.cant_tell))),
-        covering=(),
-        departed=(),
         overrides=tuple(map(_with_valid_texts, assessment.overrides)),
         history=history and replace(history, acceptance=acceptance and _with_valid_texts(acceptance)),
     )

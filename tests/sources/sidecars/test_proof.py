@@ -147,22 +147,6 @@ def test_different_secrets_are_refused(asking, answering):
     assert not question.is_answered_by(proof_of(other, answering), 200, BODY)
 
 
-WITH_MEMBER = (
-    "Raft-Report nonce=000102030405060708090a0b0c0d0e0f, member=n%202, "
-    "proof=dbdc2657417d945cf47b5932c44d08fbb4fade644a84a76df65dfbdc994c728b"
-)
-"""A request for the report of ``n 2`` as 0.10.0 sends it after a response with status 401."""
-
-
-def test_a_request_that_names_the_member_is_accepted():
-    known = [Secret("an-example-is-no-secret")]
-    request = verify_request(WITH_MEMBER, known)
-    proof = "f3924cda5837e074b72763dcfc33ede4b86137ee7d5d2a6cacbe22bfa47ce2c1"
-    assert request.proof(200, BODY) == proof
-    assert verify_request(WITH_MEMBER.replace("n%202", "n%203"), known) is None
-    assert verify_request(WITH_MEMBER.replace("member=n%202, ", ""), known) is None
-
-
 def test_the_documented_example_is_right():
     example = PAGE.read_text().partition("### Authentication of reports")[2].partition("\n### ")[0]
     secret, authorization, nonce, proof, body = (

@@ -200,7 +200,7 @@ BODY = {
             {"id": "n2", "standing": "lost", "absence": "failed", "confirms": False},
         ],
         "confirming": [["no_leader", ""]],
-        "blind": ["commit_slow", "disk_full"],
+        "blind": ["commit_slow"],
         "disabled": ["clock_differs"],
         "overrides": [
             {"id": "n3", "set_at": WALL, "until_online": True, "author": "ann", "reason": "new disk"}
@@ -229,8 +229,6 @@ BODY = {
         "waiting": [["peer_offline", "n2", 287.5]],
         "at_risk": ["n2"],
         "misses_leader": True,
-        "covering": [["quorum_at_risk", ""], ["leader_unresponsive", "n1"]],
-        "departed": ["n3"],
         "told": [
             {
                 "check": "quorum_at_risk",
@@ -627,15 +625,12 @@ def test_an_invalid_author_or_reason_in_an_assessment_is_dropped():
     assert assessment.overrides == (ReportedOverride("n3", WALL),)
 
 
-def test_an_open_alert_needs_only_its_check_and_the_lists_of_0_10_0_are_skipped():
+def test_an_open_alert_needs_only_its_check_and_unknown_keys_are_skipped():
     sent = {"told": [{"check": "no_leader"}], "covering": [["quorum_lost", ""]], "departed": ["n4"]}
     assert read(BODY | {"assessment": sent}).report.assessment.told == (Told("no_leader"),)
 
 
-def test_what_only_0_10_0_expects_is_sent_but_not_needed():
-    assessment = Assessment(signs=(("n1", "other_ca"),), cant_tell=("disk_full",))
-    sent = json.loads(encode(Report("n1", (), assessment=assessment)))
-    assert read(sent).report.assessment == assessment
-    assert sent["assessment"].pop("leaderless") is False
-    assert sent["assessment"].pop("blind") == ["disk_full"]
-    assert read(sent).report.assessment == assessment
+def test_a_check_that_the_last_release_lists_as_blind_and_as_unsure_counts_as_unsure():
+    sent = {"blind": ["commit_slow", "disk_full"], "unsure": ["disk_full"]}
+    expected = Assessment(abstains=("commit_slow",), cant_tell=("disk_full",))
+    assert read(BODY | {"assessment": sent}).report.assessment == expected
