@@ -5,9 +5,8 @@ All times are in seconds. A value is null if it is unknown.
 
 from collections.abc import Mapping
 from operator import itemgetter
-from typing import Any
 
-from msgspec import Struct, field
+from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter import __version__

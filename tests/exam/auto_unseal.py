@@ -28,7 +28,9 @@ def seal_fails(exam):
         """A snapshot has a checksum that the seal protects. OpenBao tests its seal by itself."""
         leader.status("GET", leader.snapshot_save, 60.0)
 
-    with outage(exam, "the transit server is down", "auto-unseal backend.*Do not restart") as named:
+    with outage(
+        exam, "the transit server is down", "auto-unseal backend.*New credentials need a restart"
+    ) as named:
         with cluster.network.filtered(cluster.transit.number, f"INPUT -p tcp -j {RESET}"):
             use_seal()
             time.sleep(_NOTICED)

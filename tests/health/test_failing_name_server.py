@@ -38,7 +38,7 @@ def test_no_server_may_restart_even_before_the_ticket(size):
     sidecars = failing("n2", size=size).run(1)
     assert sidecars.released() == set()
     assert sidecars.advice("n1", "n3").reasons == (
-        "The name server is failing on n2. A server that restarts can't reconnect.",
+        "The name server is failing on n2. Repair it, or a restarted server can't reconnect.",
     )
 
 

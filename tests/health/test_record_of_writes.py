@@ -67,7 +67,9 @@ def test_a_pause_between_quick_writes_is_in_the_report_although_no_probe_fails()
 def test_slow_successes_after_an_outage_prove_no_repair_for_half_a_minute():
     sidecars = with_writes_of(4, with_writes_of(10).run(15)).run(15)
     assert (states(sidecars), sidecars.view("n2").health.unknown) == ({UNKNOWN}, STILL_SLOW)
-    assert sidecars.advice("n2", "n3").reasons == (STILL_SLOW,)
+    assert sidecars.advice("n2", "n3").reasons == (
+        f"{STILL_SLOW} Find the cause first: run raft-exporter doctor.",
+    )
     assert states(sidecars.run(25)) == {SLOW}
 
 

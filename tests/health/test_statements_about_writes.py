@@ -92,7 +92,9 @@ def test_a_commit_is_enough_even_if_the_sidecar_sees_neither_the_leader_nor_the_
 def test_working_probes_allow_no_restart_while_the_leader_accepts_no_new_clients():
     sidecars = ProbingSidecars().run(10).configure("n1", api_sign=Sign.NO_NEW_CONNECTIONS).run(15)
     assert (pages(sidecars), writes(sidecars)) == ({UNRESPONSIVE}, {True})
-    assert sidecars.advice("n2", "n3").reasons == ("Writes work, but may stop. Repair the cause first.",)
+    assert sidecars.advice("n2", "n3").reasons == (
+        "Writes work, but may stop. Repair that first: raft-exporter health shows how.",
+    )
 
 
 @pytest.mark.parametrize(

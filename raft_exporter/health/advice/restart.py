@@ -227,12 +227,13 @@ class _Restart(RestartQuestion):
                 continue
             name, override = self.state.name_of(other), self.state.overrides.get(other)
             if override is None:
-                yield f"{name} has an override at another sidecar."
+                yield f"{name} has an override at another sidecar. Clear it there, or wait until it expires."
             elif override.until_online:
                 yield f"{name} is in maintenance: {override.reason}."
                 yield "That maintenance ends by itself, about 20 s after its server is back."
             else:
                 yield f"{name} has an override ({override.state}): {override.reason}."
+                yield "When that work is done, end it with raft-exporter override clear."
 
     def _is_next(self, waiting: Sequence[str]) -> bool:
         """Return whether it is ``peer``'s turn to restart.
@@ -251,10 +252,11 @@ class _Restart(RestartQuestion):
         if not self._is_catching_up():
             return ""
         if (self.peer, Sign.NEEDS_SNAPSHOT) in self.health.signs(self.state, self.now):
-            return "is probably installing a snapshot. A restart would make it start over."
+            return "is probably installing a snapshot. Wait, because a restart would make it start over."
         if self.peer not in log.returning or log.returns_for(self.peer, self.now) <= CATCH_UP_TIME:
             return (
-                "has not caught up yet. If it is installing a snapshot, a restart would make it start over."
+                "has not caught up yet. Wait: if it is installing a snapshot, a restart would make it start "
+                "over."
             )
         return ""
 

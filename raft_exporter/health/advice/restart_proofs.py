@@ -14,7 +14,7 @@ from raft_exporter.health.checks.causes import of_failure
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.connections import LOOPBACK
 from raft_exporter.health.checks.needs import LEADERS_REPORT
-from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, SEAL_FAILING
+from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, REPAIR_SEAL, SEAL_FAILING
 from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -31,6 +31,8 @@ _CANT_COME_BACK: Final = (
 """Each sign that a server could not come back, with the check and the cause of its ticket."""
 _SOURCES_OF_LEADER: Final = "node", "observer", "telemetry"
 _OR_DOCTOR: Final = "After an election, this ends by itself. If it lasts, run raft-exporter doctor."
+_REPAIR_FIRST: Final = "Repair that first: raft-exporter health shows how."
+_FIND_CAUSE: Final = "Find the cause first: run raft-exporter doctor."
 
 
 def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
@@ -38,9 +40,12 @@ def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
     problems = (*asked.verdict.problems, *asked.verdict.pending)
     lacks_leaders_report = LEADERS_REPORT in asked.health.findings.cant_tell.missing_sources
     if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
-        yield f"{asked.worded(failing).summary} A server that restarts can't unseal."
+        yield f"{asked.worded(failing).summary} A server that restarts can't unseal. {REPAIR_SEAL}"
     elif asked.health.sidecar.auto_unseal and lacks_leaders_report:
-        yield "Only the leader's sidecar knows whether auto-unseal works, and it sends no report."
+        yield (
+            "Only the leader's sidecar knows whether auto-unseal works, and it sends no report. Start that "
+            "sidecar, or open its port."
+        )
 
 
 def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
@@ -77,7 +82,7 @@ def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
     """
     if hosts := without_name_server(asked.health.signs(asked.state, asked.now)):
         where = asked.state.names_of(hosts)
-        yield f"The name server is failing on {where}. A server that restarts can't reconnect."
+        yield f"The name server is failing on {where}. Repair it, or a restarted server can't reconnect."
 
 
 def _can_open_raft_links(asked: RestartQuestion) -> Iterator[str]:
@@ -143,33 +148,37 @@ def _can_reconnect(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no certificate is invalid. Only the connections that are already open work with one."""
     for problem in asked.verdict.problems:
         if problem.cause in of_failure(Failure.INVALID_CERTIFICATE):
-            yield f"{asked.worded(problem).summary} A server that restarts can't reconnect."
+            worded = asked.worded(problem)
+            yield f"{worded.summary} A server that restarts can't reconnect. {worded.step}"
             return
 
 
 def _is_not_leaderless(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no election is going on, which the restart could prolong."""
     if asked.verdict.has_leader is False:
-        yield "The cluster has no leader."
+        yield f"The cluster has no leader. {_OR_DOCTOR}"
 
 
 def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no problem forbids the restart, and that the write probes do not fail.
 
-    A voter that is missing is exempt, because its restart may end the problem.
+    A voter that is missing is exempt, because its restart may end the problem. A failing seal has its own
+    proof, which says how to get on.
     """
     if asked.verdict.voters[asked.peer].absence:
         return
-    problems = (each for each in asked.verdict.problems if each.peer != asked.peer)
+    problems = (
+        each for each in asked.verdict.problems if each.peer != asked.peer and each.check is not SEAL_FAILING
+    )
     writes = asked.verdict.writes
     if forbidding := next(filter(_forbids_other_restarts, problems), None):
-        yield asked.worded(forbidding).title
+        yield f"{asked.worded(forbidding).title} {_REPAIR_FIRST}"
     elif writes.probes.fail:
-        yield "The write probes fail through most servers. Find the cause first."
+        yield f"The write probes fail through most servers. {_FIND_CAUSE}"
     elif writes.probes.suspected_since is not None:
-        yield "No write probe works, so writes may be blocked. Find the cause first."
+        yield f"No write probe works, so writes may be blocked. {_FIND_CAUSE}"
     elif writes.inference.work and writes.probes.lack_quick_write and not writes.work:
-        yield STILL_SLOW
+        yield f"{STILL_SLOW} {_FIND_CAUSE}"
 
 
 def _writes_work(asked: RestartQuestion) -> Iterator[str]:
@@ -187,7 +196,7 @@ def _writes_work(asked: RestartQuestion) -> Iterator[str]:
     elif not verdict.writes.work:
         yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
     elif verdict.writes.may_stop:
-        yield f"{WriteEffect.MAY_STOP} Repair the cause first."
+        yield f"{WriteEffect.MAY_STOP} {_REPAIR_FIRST}"
 
 
 def never_sees_leader(asked: RestartQuestion) -> bool:

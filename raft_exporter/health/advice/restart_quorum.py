@@ -11,6 +11,7 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.advice.voter_proofs import Lack, VoterProofs
 from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.inputs.signs import Failure, signs_of
@@ -29,34 +30,34 @@ class _Doubt(NamedTuple):
     sentence: str
     ends_by_itself: bool = False
     needs_write: bool = False
+    has_step: bool = False
+    """Whether the sentence also says what to do."""
 
 
 def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
     """Yield the reasons why too few other voters are known to work while the voter restarts.
 
-    A cluster of five or more voters needs one working voter more than its quorum, unless the restart is a
-    repair.
+    A repair needs only a quorum. Any other restart needs all other voters that the cluster should have, also
+    one that the autopilot has removed. So a bad patch costs one server, whatever the size of the cluster.
     """
     state, quorum = asked.state, asked.verdict.quorum
     if quorum is None:
-        yield "The sidecar does not know the members of the cluster."
+        yield "The sidecar does not know the members of the cluster. Run raft-exporter doctor to see why."
         return
     doubts = _doubts(asked)
     counting = [other for other in asked.others if other not in doubts]
-    needs_spare = quorum.voters >= 5 and not asked.is_repair
-    needed = quorum.quorum + 1 if needs_spare else quorum.quorum
+    expected = max(quorum.voters, state.roster.size)
+    needed = quorum.quorum if asked.is_repair else max(quorum.quorum, expected - 1)
     if len(counting) >= needed:
         yield from _missing_evidence(asked, counting, needed, quorum.quorum)
     elif state.node.id in asked.health.findings.links.diagnosis.outgoing:
         yield f"This node {_CANT_CONNECT}. Ask the sidecar of another node."
     else:
         yield from dict.fromkeys(doubt.sentence for doubt in doubts.values())
+        if quorum.voters < expected:
+            yield _too_small(asked, quorum.voters, expected)
         yield _consequence(asked, counting, quorum.quorum)
-        returning = [other for other, doubt in doubts.items() if doubt.ends_by_itself]
-        if len(counting) + len(returning) >= needed:
-            yield f"This ends by itself, if nothing else goes wrong with {state.names_of(returning)}."
-        elif not doubts and (joined := _non_voters(asked)):
-            yield f"If the cluster is about to promote {state.names_of(joined)}, this ends by itself."
+        yield from _way_forward(asked, doubts, lacking=needed - len(counting))
 
 
 def counting_voters(asked: RestartQuestion) -> list[str]:
@@ -75,9 +76,38 @@ def _non_voters(asked: RestartQuestion) -> list[str]:
     return [peer for peer, member in asked.state.members.items() if not (member.is_voter or member.removed)]
 
 
+def _too_small(asked: RestartQuestion, voters: int, expected: int) -> str:
+    left = asked.state.names_of(asked.state.roster.vacancies)
+    return f"The cluster has {voters} of {expected} voters{f', without {left}' if left else ''}."
+
+
+def _way_forward(asked: RestartQuestion, doubts: Mapping[str, _Doubt], lacking: int) -> Iterator[str]:
+    """Yield how the cluster gets the ``lacking`` voters that must count for this restart."""
+    state = asked.state
+    returning = [other for other, doubt in doubts.items() if doubt.ends_by_itself]
+    faulty = [other for other, doubt in doubts.items() if not (doubt.ends_by_itself or doubt.has_step)]
+    if len(returning) >= lacking:
+        yield f"This ends by itself, if nothing else goes wrong with {state.names_of(returning)}."
+    elif faulty:
+        yield (
+            f"Wait for {state.names_of(faulty)}. If this lasts, run raft-exporter doctor there, and repair "
+            "or replace the server."
+        )
+    elif len(doubts) >= lacking:
+        return
+    elif joined := _non_voters(asked):
+        yield f"If the cluster is about to promote {state.names_of(joined)}, this ends by itself."
+    elif len(asked.others) + 1 < state.roster.size:
+        yield f"Bring back or replace each missing voter first. {ACCEPT_SIZE}"
+    else:
+        yield "Add voters until there are three. Or plan an outage, and restart without a yes."
+
+
 def _consequence(asked: RestartQuestion, counting: Sequence[str], quorum: int) -> str:
     during = f"While {asked.name} restarts"
-    if len(counting) >= quorum:
+    if len(counting) > quorum:
+        return f"{during}, a second voter is missing."
+    if len(counting) == quorum:
         return f"{during}, one more failure stops writes."
     # A voter that is in doubt can still work, for example if one of its links fails in one direction.
     possible = sum(other in counting or asked.verdict.voters[other].takes_part for other in asked.others)
@@ -108,7 +138,7 @@ def _without_proof(asked: RestartQuestion, doubted: Collection[str]) -> dict[str
     proofs = VoterProofs(asked)
     lacking = {peer: lack for peer, lack in proofs.lacking.items() if peer not in doubted}
     return {
-        peer: _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE)
+        peer: _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE, has_step=True)
         for peer, lack in lacking.items()
     }
 
@@ -206,7 +236,7 @@ def _missing_evidence(
     without_log = [voter for voter in counting if health.log.behind.get(voter) is None and may_write]
     if len(counting) - len(without_log) < needed:
         lacks_source = LOGS in health.missing_sources
-        how = " Run raft-exporter doctor to see why." if lacks_source else ""
+        how = " Run raft-exporter doctor to see why." if lacks_source else " Ask again in a few seconds."
         yield f"The sidecar can't see the log of {state.names_of(without_log)}, so it may be behind.{how}"
     elif health.sidecar.uses_reports and not _are_connected(asked, counting, quorum):
         yield (

@@ -308,6 +308,11 @@ DISK_FULL_SOON: Final = HealthCheck(
 )
 
 
+REPAIR_SEAL: Final = (
+    "Restore access to the KMS, HSM or transit server. New credentials need a restart: if all voters work, "
+    "restart one standby without a yes. Continue only after it has unsealed, with the active server last."
+)
+
 SEAL_FAILING: Final = HealthCheck(
     name="seal_failing",
     alert="RaftSealFailing",
@@ -316,8 +321,7 @@ SEAL_FAILING: Final = HealthCheck(
     raise_after=seconds(30),
     summary="{member} can't use its auto-unseal backend.",
     solved="{member} could not use its auto-unseal backend.",
-    step=f"{causes.SEE_LOG} Look for errors of the KMS, HSM or transit server. Do not restart any server "
-    "until that is fixed: it would stay down.",
+    step=f"{causes.SEE_LOG} Snapshots fail meanwhile, and a server that restarts stays down. {REPAIR_SEAL}",
     condition=lambda inputs: [Finding()] if inputs.state.recent_opinion(inputs.now).seal_fails else [],
     subject=Subject.NODE,
     show_pending=True,

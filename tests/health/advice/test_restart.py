@@ -53,21 +53,28 @@ def test_each_member_of_a_healthy_cluster_can_be_restarted(servers):
 
 @pytest.mark.parametrize("servers", [(N1,), (N1, N2)])
 def test_a_cluster_of_one_or_two_has_no_quorum_without_a_member(servers):
-    assert advice(story_of(*servers), "n1").reasons == ("While n1 restarts, the cluster has no quorum.",)
+    assert advice(story_of(*servers), "n1").reasons == (
+        "While n1 restarts, the cluster has no quorum.",
+        "Add voters until there are three. Or plan an outage, and restart without a yes.",
+    )
 
 
 @pytest.mark.parametrize(
-    ("servers", "reasons"),
+    ("servers", "consequence"),
     [
-        ((N1, N2, N3), ("n3 is offline.", "While n2 restarts, the cluster has no quorum.")),
-        (FIVE, ("n3 is offline.", "While n2 restarts, one more failure stops writes.")),
-        ((*FIVE, N6, N7), ()),
+        ((N1, N2, N3), "the cluster has no quorum"),
+        (FIVE, "one more failure stops writes"),
+        ((*FIVE, N6, N7), "a second voter is missing"),
     ],
     ids=["three voters", "five voters", "seven voters"],
 )
-def test_a_failed_voter_prevents_a_restart_if_the_cluster_can_lose_no_other(servers, reasons):
+def test_a_failed_voter_prevents_each_restart_but_its_own(servers, consequence):
     story = story_of(*servers, instead={"n3": refused("n3")})
-    assert advice(story, "n2").reasons == reasons
+    assert advice(story, "n2").reasons == (
+        "n3 is offline.",
+        f"While n2 restarts, {consequence}.",
+        "Wait for n3. If this lasts, run raft-exporter doctor there, and repair or replace the server.",
+    )
     assert advice(story, "n3").safe
 
 
@@ -153,7 +160,10 @@ def test_the_time_to_catch_up_without_a_snapshot_depends_on_the_writes():
 def test_only_one_member_is_in_maintenance_at_a_time():
     story = story_of(*FIVE, N6, N7)
     story.table.overrides = {"n3": Override(0.0, "n1", IGNORE, 9e9, "eve", "new disk", "n3")}
-    assert advice(story, "n2").reasons == ("n3 has an override (ignore): new disk.",)
+    assert advice(story, "n2").reasons == (
+        "n3 has an override (ignore): new disk.",
+        "When that work is done, end it with raft-exporter override clear.",
+    )
     assert advice(story, "n3").safe
     story.table.overrides["n2"] = Override(1.0, "n1", IGNORE, 9e9, "ann", "upgrade", "n2")
     agrees = Assessment(reserved="n3")

@@ -79,6 +79,7 @@ def test_no_voter_may_restart_while_one_cannot_connect():
     assert sidecars.advice("n3", "n1").reasons == (
         CANT_CONNECT,
         "While n1 restarts, the cluster may lose its quorum.",
+        "Wait for n2. If this lasts, run raft-exporter doctor there, and repair or replace the server.",
     )
     assert sidecars.advice("n2", "n2").reasons[-1] == (
         "This node can't connect to the Raft port of any other server. Ask the sidecar of another node."

@@ -142,7 +142,10 @@ def test_voters_that_elect_no_leader_agree_on_it():
     sidecars = Sidecars()
     sidecars.leader = ""
     assert sidecars.run(10).answers() == {(None, False, "no_leader")}
-    assert sidecars.advice("n1", "n2").reasons == ("The cluster has no leader.",)
+    assert sidecars.advice("n1", "n2").reasons == (
+        "The cluster has no leader. After an election, this ends by itself. If it lasts, run raft-exporter "
+        "doctor.",
+    )
 
 
 def test_a_silent_host_is_lost_only_if_the_operator_says_so():

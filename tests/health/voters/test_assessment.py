@@ -294,7 +294,9 @@ def test_the_last_configuration_counts_for_a_node_that_names_itself_late():
 def test_a_node_alone_knows_no_members():
     story = Story.without_node()
     story.detect(NodeIdentity("", N1.address), at=2.0)
-    assert advice(story, N1.address).reasons == ("The sidecar does not know the members of the cluster.",)
+    assert advice(story, N1.address).reasons == (
+        "The sidecar does not know the members of the cluster. Run raft-exporter doctor to see why.",
+    )
 
 
 def lost_quorum(*servers):

@@ -132,7 +132,9 @@ def test_a_port_that_refuses_the_old_certificate_is_no_failure():
 def test_an_unknown_log_is_not_safe(story):
     without_log = closed("n3"), report("n3", row("n3", heartbeat=0.1))
     story.run(85.0, *OTHERS, *without_log)
-    assert advice(story, "n2").reasons == ("The sidecar can't see the log of n3, so it may be behind.",)
+    assert advice(story, "n2").reasons == (
+        "The sidecar can't see the log of n3, so it may be behind. Ask again in a few seconds.",
+    )
     story.run(110.0, *OTHERS, *without_log)
     assert "doctor" in advice(story, "n2").reasons[0]
     assert advice(story, "n3").safe
