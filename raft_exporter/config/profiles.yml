@@ -27,8 +27,12 @@ vault: &vault
     effect at their next restart.
   peers_file: raft/peers.json in the path of its Raft storage
   restore: >-
-    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with vault operator raft
-    snapshot restore -force. You need the unseal keys or the seal of the old cluster.
+    Initialize one server with an empty data directory and the same seal. Restore your latest snapshot there with vault operator
+    raft snapshot restore -force. {after_restore} Then let the others join with empty directories.
+  # A server that is not sealed keeps the Raft certificate from before the restore, and the servers that join reject it.
+  after_restore: >-
+    Unseal it with the old keys. With auto-unseal, wait until an old token works, and then restart that server, even though
+    safe-to-restart refuses. If raft-stop-in-turn@ is on, stop that unit first.
   # The data is in vault.db, and a running server's leader can replace that file at any time.
   rescue:
     - >-
@@ -74,8 +78,8 @@ openbao:
   rejoin: start it, run bao operator raft join, and unseal it
   remove_peer: run bao operator raft remove-peer {id} on another server
   restore: >-
-    Initialize a new cluster with empty data directories and the same seal. Restore your latest snapshot with bao operator raft
-    snapshot restore -force. You need the unseal keys or the seal of the old cluster.
+    Initialize one server with an empty data directory and the same seal. Restore your latest snapshot there with bao operator
+    raft snapshot restore -force. {after_restore} Then let the others join with empty directories.
   when: *seals
 
 consul:
@@ -97,27 +101,36 @@ consul:
   id_file: the file node-id in its data_dir
   restore: Set up a new cluster with empty data directories, and run consul snapshot restore with your latest snapshot.
   stale_snapshot: consul snapshot save -stale old.snap
-  rescue: &rescue_from_memory
+  # A server keeps two snapshots, and each save or restore creates one. So the copy comes before any command.
+  rescue: &rescue_from_snapshots
     - >-
-      Restart no server: the old data may exist only in their memory. On each old server, run {stale_snapshot} with a
-      management token from before the loss. The sidecar's token does not work. Never omit -stale: the command then saves the
-      present leader's data, and can report success.
+      Restart no server, and start none that is down. Copy each server's data directory to a safe place now, with cp -a. Its folder
+      raft/snapshots may have the last copy of your data, and each new snapshot deletes an old one. So also pause your backup job.
     - >-
-      Copy each server's data directory to a safe place. Its folder raft/snapshots may still have an old snapshot. Do not start a
-      server that is down: the leader would overwrite its data.
+      Only then, try to save what each running server has in memory: run {stale_snapshot} against it, with a management token
+      from before the loss. Without -stale, you get the leader's data. The command can fail, or save foreign data. Continue in
+      any case.
     - >-
       Stop each server that does not belong to this cluster. If the servers have started without their data volumes, or with an
       older state of them, stop them, mount the right volumes, and start them. Then check whether your data is back.
     - >-
-      If the snapshot of another cluster was restored, it has replaced the data on all servers, and step 1 fails. Restore your
-      latest snapshot over it, with a management token of that other cluster.
-    - >-
       If only a stopped server has your data, stop all other servers, and move their data to a safe place. Start that one server
       with a peers.json that lists only itself, and let the others join with empty directories. You lose the writes that went to
       the other leader.
-    - "Otherwise, stop all servers, and keep their data. {restore} Prefer a snapshot from step 1. The old tokens then work again."
+    - |-
+      Otherwise, look in raft/snapshots of the copies for the newest folder from before the loss. Run this in that folder, to get a snapshot file:
+
+      sha256sum meta.json state.bin > SHA256SUMS
+      tar -czf copied.snap meta.json state.bin SHA256SUMS
+    - |-
+      Choose the newest file that has your data: one from step 2 or 5, or your backup. You lose all later writes. To check a file, search it for a key or a job that only your cluster has. The count must not be 0:
+
+      tar -xzOf FILE state.bin | grep -c NAME
+    - >-
+      If the snapshot of another cluster was restored, restore your file over it, with a management token of that other cluster.
+      Otherwise, stop all servers, and keep their data. {restore} The old tokens then work again.
   non_voter_setting: read_replica from its configuration
-  save_data: run consul snapshot save -stale with an old management token
+  save_data: &copy_first copy the data directory now. Save or restore no snapshot before that, because it can delete the old data
 
 nomad:
   command: nomad agent
@@ -137,9 +150,9 @@ nomad:
   id_file: the file server/node-id in its data_dir (node-id in server.data_dir, if that is set)
   restore: Set up a new cluster with empty data directories, and run nomad operator snapshot restore with your latest snapshot.
   stale_snapshot: nomad operator snapshot save -stale old.snap
-  rescue: *rescue_from_memory
+  rescue: *rescue_from_snapshots
   non_voter_setting: non_voting_server from its configuration
-  save_data: run nomad operator snapshot save -stale with an old management token
+  save_data: *copy_first
 
 rqlite:
   command: rqlited

@@ -69,9 +69,15 @@ def data_losses(health: HealthView) -> list[CheckView]:
 
 def rescue(node: NodeView) -> tuple[str, list[str]]:
     """Return the conclusion and the steps for a cluster that has lost data, like :func:`advice`."""
-    words = TemplateContext(["the servers"], profile=_profile(node))
-    steps = [*map(words.text, words.profile.rescue), _ACCEPT]
+    steps = [*(_filled(step, node) for step in _profile(node).rescue), _ACCEPT]
     return "This cluster has lost data. To save what is left, and to get it back:", steps
+
+
+def _filled(step: str, node: NodeView) -> str:
+    """Return a step of the profile without placeholders. The commands after an empty line stay unchanged."""
+    template, _, commands = step.partition("\n\n")
+    text = TemplateContext(["the servers"], profile=_profile(node)).text(template)
+    return f"{text}\n\n{commands}\n" if commands else text
 
 
 def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
@@ -102,7 +108,7 @@ def advice(plan: Plan, node: NodeView) -> tuple[str, list[str]]:
             return "No member has its data. Only a snapshot can bring this cluster back:", [
                 _ANNOUNCE,
                 _KEEP_OFF,
-                _profile(node).restore,
+                _filled(_profile(node).restore, node),
             ]
         case Remedy.CLARIFY:
             return _NOT_YET, [one_line(step) for step in _first_checks(plan)]
@@ -191,9 +197,10 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
         "On each host that is still up, disable the service, copy its data directory to a safe place, and "
         f"empty it. Stop the sidecars of {lost}, and remove them from the targets of Prometheus.",
         f"Check what you will lose. {_loss(plan)}",
-        f"Stop the service on {survivors}, and copy its data to a safe place.{promote}",
+        f"Stop the service on {survivors}, and make a second copy of its data. Keep both.{promote}",
         _file_step(plan, node),
-        f"Start the service on {survivors}.{unseal} Wait until raft-exporter status shows a leader.",
+        f"Start the service on {survivors}.{unseal} Wait until raft-exporter status shows a leader. If none "
+        "is elected, stop the service, put the second copy back, and repeat the previous step.",
         "Add new servers with empty data directories, until the cluster has as many voters as before. The "
         "alerts about the lost servers end then.",
     ]
@@ -202,9 +209,13 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
 def _save_step(plan: Plan, system: Profile) -> str:
     """Return how to save the survivors' data before they are stopped. Some of it may be only in memory."""
     running = _names(member for member in plan.survivors if not is_stopped(member))
+    copy = f"Copy the data directory of {_names(plan.survivors)} to a safe place."
     if system.stale_snapshot and running:
-        return f"On {running}, run {system.stale_snapshot} with a management token, and keep the file."
-    return f"Copy the data directory of {_names(plan.survivors)} to a safe place."
+        return (
+            f"{copy} Only then, run {system.stale_snapshot} on {running}, with a management token, and keep "
+            "the file. Without a leader, that command can fail. Continue in any case."
+        )
+    return copy
 
 
 def _loss(plan: Plan) -> str:

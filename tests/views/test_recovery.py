@@ -1,6 +1,7 @@
 """The plan for a cluster that has lost its quorum, and the command that shows it."""
 
 import json
+import re
 
 import pytest
 from msgspec.structs import replace
@@ -11,6 +12,7 @@ from raft_exporter.health.checks.check import Severity
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.recovery import plan_of
 from tests.cli.commands import answer, run
+from tests.systems.recipes import recipe
 from tests.views.recovery_plans import lost, steps, view
 from tests.web.fake_sidecar import member, offline_check
 
@@ -263,8 +265,8 @@ def test_an_empty_server_is_not_in_the_file():
 @pytest.mark.parametrize(
     ("system", "save"),
     [
-        ("consul", "On n1, run consul snapshot save -stale"),
-        ("nomad", "On n1, run nomad operator snapshot save -stale"),
+        ("consul", "Copy the data directory of n1 to a safe place. Only then, run consul snapshot save"),
+        ("nomad", "Copy the data directory of n1 to a safe place. Only then, run nomad operator snapshot"),
         ("vault", "Copy the data directory of n1"),
         ("weaviate", "Keep n1 running, and copy all data directories"),
     ],
@@ -307,3 +309,34 @@ def test_after_a_loss_of_data_the_plan_is_the_rescue(requests_mock, system, word
     assert output.endswith("run raft-exporter accept-loss.")
     assert words in output
     assert not any(each in output for each in ("needs no recovery", "n2", "{"))
+
+
+def rescue_of(requests_mock, system):
+    found = view(member("n1"), member("n2"), member("n3"), system=system)
+    problem = replace(offline_check("n4"), check="data_lost", title="n4 leads with other data.")
+    found = replace(found, health=HealthView("critical", (problem,), writes=True))
+    return command(requests_mock, found).stdout
+
+
+@pytest.mark.parametrize("system", ["consul", "nomad", "vault", "openbao", None])
+def test_a_rescue_copies_the_data_directory_before_any_command_for_a_server(requests_mock, system):
+    first = " ".join(rescue_of(requests_mock, system).partition("\n2. ")[0].split())
+    assert re.search(r"[Cc]opy [^.]*data directory", first)
+    assert not re.search(r"snapshot (save|restore)", first)
+
+
+@pytest.mark.parametrize("system", ["consul", "nomad"])
+def test_a_rescue_needs_no_stale_snapshot_and_prints_the_commands_of_the_manual(requests_mock, system):
+    output = rescue_of(requests_mock, system)
+    pack, search = recipe("Get a snapshot from a data directory", "recovery")
+    assert "can fail, or save foreign data. Continue in any case." in " ".join(output.split())
+    assert f"\n\n{pack}\n" in output
+    assert f"\n\n{search.replace('copied.snap', 'FILE')}\n" in output
+
+
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_a_restore_with_auto_unseal_restarts_the_first_server_before_the_others_join(system):
+    step = steps(view(lost("n1"), lost("n2"), lost("n3"), system=system), "n1", "n2", "n3")[-1]
+    assert re.search(
+        r"restore -force.*auto-unseal.*restart that server.*raft-stop-in-turn@.*others join", step
+    )

@@ -24,9 +24,9 @@ _STEP: Final = (
     "Restart no server, and wipe none. {} Then run raft-exporter recovery-plan. If this was planned, "
     "run raft-exporter accept-loss."
 )
-_SAVE_ON_ANY: Final = _STEP.format("On each server with the missing writes, {save_data}.")
+_SAVE_ON_ANY: Final = _STEP.format("On each server that had the missing writes, {save_data}.")
 _SAVE_ON_MEMBER: Final = _STEP.format(
-    "On each server with the missing writes, such as {member}, {save_data}."
+    "On each server that had the missing writes, such as {member}, {save_data}."
 )
 _KEEP_STOPPED: Final = _STEP.format(
     "{member} is down, and may have the missing writes. Do not start it, because the leader would overwrite "

@@ -76,17 +76,26 @@ class Profile(Struct, frozen=True, forbid_unknown_fields=True):
     """How to recover from a lost quorum if the system reads no ``peers_file``."""
     restore: str = "Set up a new cluster with empty data directories, and restore your latest backup into it."
     """How to get the data back if no member has it."""
+    after_restore: str = ""
+    """What the server with the restored data needs before others can join it. ``restore`` includes it."""
     save_data: str = "copy the data directory"
     """How to save the old data after a loss. It completes the sentence "On each such server, ..."."""
     stale_snapshot: str = ""
-    """The command that saves a server's own data without a leader. Empty if only a copy of its files does."""
+    """The command that saves a server's own data without a leader. Empty if only a copy of its files does.
+
+    The server then deletes an older snapshot, and the command can fail. So advice names it only after the
+    copy of the data directory, and no later step needs its file.
+    """
     rescue: tuple[str, ...] = (
         "Restart no server, and wipe nothing. Copy the data directory of each server to a safe place.",
         "Check on each server that the data volume is mounted, and that the data directory is the right one. "
         "Stop any server that does not belong to this cluster. Then check whether your data is back.",
         "Otherwise, use the copy that has your data, or a backup. {restore}",
     )
-    """The steps that save the old data and bring it back, after the cluster has lost committed writes."""
+    """The steps that save the old data and bring it back, after the cluster has lost committed writes.
+
+    The lines after an empty line are commands, which are shown unchanged.
+    """
     id_file: str = ""
     """The file in which a server stores its id.
 
