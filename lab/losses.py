@@ -1,8 +1,11 @@
 """Ways to lose committed data on a :class:`lab.servers.cluster.Cluster`, and the manual's ways back."""
 
 import json
+import os
+import shutil
 import subprocess
 from contextlib import contextmanager
+from pathlib import Path
 
 from lab.servers.agent import SHORT_LOG
 from lab.waiting import PATIENCE, require
@@ -41,9 +44,9 @@ def compact_logs(cluster):
 
 
 @contextmanager
-def foreign_leader(cluster, *, longer_log=False):
-    """Run a Consul or Nomad server that leads a cluster of its own, in a higher term. See :func:`merge`."""
-    server, ours = cluster.new_server(), raft_stats(cluster.leader())
+def other_cluster(cluster):
+    """Run a Consul or Nomad server that leads a cluster of its own."""
+    server = cluster.new_server()
     server.hosts = (server.host,)
     if server.has_regions:
         server.changed = {"server": server.alone["server"] | WHOLE_LOG}
@@ -52,6 +55,14 @@ def foreign_leader(cluster, *, longer_log=False):
     with cluster.running(server):
         require(f"{server.name} leads", server.leads)
         server.bootstrap()
+        yield server
+
+
+@contextmanager
+def foreign_leader(cluster, *, longer_log=False):
+    """Run the leader of :func:`other_cluster` in a higher term. See :func:`merge`."""
+    ours = raft_stats(cluster.leader())
+    with other_cluster(cluster) as server:
         # The margin is for an election in the cluster while the foreign server takes over.
         while int(require("its term", lambda: raft_stats(server))["term"]) < int(ours["term"]) + 3:
             server.stop()
@@ -67,24 +78,39 @@ def merge(cluster, foreign):
     foreign.call("PUT", f"/v1/agent/join?address={host}" if foreign.has_regions else f"/v1/agent/join/{host}")
 
 
+def shell(server, commands, folder=None):
+    """Run commands with an administrator's variables for a server, by default in the cluster's home."""
+    client, (token,) = server.certificates.client, server.headers.values()
+    http = "HTTP_" * (server.program == "consul")
+    settings = {f"{http}ADDR": server.url, f"{http}TOKEN": token, "CACERT": client.ca_file}
+    settings |= {"CLIENT_CERT": client.cert_file, "CLIENT_KEY": client.key_file}
+    variables = {f"{server.program.upper()}_{name}": value for name, value in settings.items()}
+    variables |= {"PATH": f"{Path(server.binary()).parent}:{os.defpath}", "HOME": server.home}
+    return subprocess.run(
+        ["sh", "-ec", commands],
+        cwd=folder or server.home,
+        env=variables,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=PATIENCE,
+        check=False,
+    )
+
+
+def copy_data(server, name="copy"):
+    """Copy the data directory of a server, and return the copy."""
+    return shutil.copytree(server.data, server.data.with_name(name), ignore=shutil.ignore_patterns("*.tmp"))
+
+
 def save_stale_snapshot(server):
     """Run the manual's command that saves the data in the memory of one Consul or Nomad server.
 
     Return the snapshot, or None. A former leader can fail, with a change of members that it never committed.
     """
-    client, token = server.certificates.client, server.headers[server.token_header]
-    prefix, http = server.system.upper(), "" if server.has_regions else "_HTTP"
-    variables = {
-        f"{prefix}{http}_ADDR": server.url,
-        f"{prefix}{http}_TOKEN": token,
-        f"{prefix}_CACERT": client.ca_file,
-        f"{prefix}_CLIENT_CERT": client.cert_file,
-        f"{prefix}_CLIENT_KEY": client.key_file,
-    }
-    words = [server.binary(), *(["operator"] if server.has_regions else []), "snapshot", "save", "-stale"]
     file = server.home / f"{server.name}.snap"
-    failed = subprocess.run([*words, file], env=variables, timeout=PATIENCE, check=False).returncode
-    return None if failed else file.read_bytes()
+    command = f"{server.program} {'operator ' * server.has_regions}snapshot save -stale {file.name}"
+    return None if shell(server, command).returncode else file.read_bytes()
 
 
 class Rebuild:

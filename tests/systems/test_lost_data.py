@@ -1,116 +1,17 @@
 """Secured servers lose committed data, and an operator follows RaftDataLost in docs/alerts.md."""
 
-import os
-import re
-import sqlite3
-import subprocess
 import time
-from contextlib import closing
+from os.path import getmtime
 
 import pytest
-import yaml
 
 from lab import losses
-from lab.guide import GUIDE
-from lab.monitoring import Alerting
-from lab.network import SIDECAR_PORT
-from lab.servers.cluster import Cluster
-from lab.servers.variants import VARIANTS
-from lab.timeline import Timeline
 from lab.waiting import PATIENCE, require, within
-from raft_exporter.cli.host_setup.files import WEB_TOKEN
+from tests.systems.on_call import PAGE, PAGED_WITHIN, SHARED_WITHIN, Operator
+from tests.systems.recipes import recipe
+from tests.systems.recovery_tables import table_commands
 
 pytestmark = pytest.mark.part("other")
-
-PAGE = "RaftDataLost"
-DIRECT, SCRAPED = "prod", "scraped"
-"""The label ``cluster`` differs between the two ways to Alertmanager, so the receiver gets both copies."""
-PAGED_WITHIN = 40.0
-"""Seconds from the new leader to the page, with a scrape and an evaluation of the rules."""
-SHARED_WITHIN = 6.0
-"""Seconds in which the sidecars read an index, and share it."""
-TICKETS_WITHIN = 100.0
-"""Seconds after which a ticket about a consequence would have arrived."""
-WRONG_ADVICE = re.compile(r"(?i)\b(disks?|(?<!old management )tokens?|settings?|MTU)\b")
-
-
-class Operator:
-    """Has a healthy cluster with some data, runs commands, and gets the notifications."""
-
-    def __init__(self, system, home):
-        self._timeline = Timeline(home.path / "operator.log")
-        self.cluster = cluster = Cluster(system, VARIANTS["getting-started"], home.path)
-        targets = {SCRAPED: [f"{each.host}:{SIDECAR_PORT}" for each in cluster.servers]}
-        self._alerting = home.run(Alerting(home.path, targets, interval=f"{GUIDE.scrape_interval}s"))
-        home.run(cluster)
-        for sidecar in cluster.sidecars.values():
-            direct = {"alertmanager": {"urls": [self._alerting.alertmanager_url]}}
-            sidecar.config.write_text(yaml.safe_dump(yaml.safe_load(sidecar.config.read_text()) | direct))
-            sidecar.stop()
-            sidecar.start()
-        self.keys = losses.write(cluster.leader(), "old", 20)
-        require("the rules see all voters", lambda: self._alerting.sees_whole(SCRAPED))
-        self.until_healthy()
-        # A new sidecar needs two readings, two seconds apart, until it knows which data it watches.
-        require("the sidecars know the data", lambda: all(map(stored_identity, cluster.servers)))
-
-    def run(self, server, *arguments):
-        words = [*self.cluster.exporter, *arguments, "--url", self.cluster.sidecars[server.id].url]
-        token = (self.cluster.home / WEB_TOKEN).read_text()
-        variables = os.environ | {"RAFT_EXPORTER_TOKEN": token, "COLUMNS": "1000"}
-        result = subprocess.run(
-            words, env=variables, capture_output=True, text=True, timeout=PATIENCE, check=False
-        )
-        self._timeline.say(
-            f"{server.name}$ {' '.join(arguments)}: {result.returncode}\n{result.stdout}{result.stderr}"
-        )
-        return result
-
-    def print_notifications(self):
-        for each in self._alerting.notifications:
-            for alert in each.alerts:
-                at = time.strftime("%T", time.localtime(each.at))
-                self._timeline.say(f"at {at}, {alert.labels['cluster']}, {alert.status}: {text_of(alert)}")
-
-    def heard(self, status, since=0.0):
-        """Return the alerts with this status that the receiver got, each with its time."""
-        later = (each for each in self._alerting.notifications if each.at >= since)
-        return [(each.at, alert) for each in later for alert in each.alerts if alert.status == status]
-
-    def until_healthy(self):
-        def verdicts():
-            return [view["health"] if view else {} for view in self.cluster.views().values()]
-
-        assert within(PATIENCE, lambda: all(each.get("status") == "ok" for each in verdicts())), verdicts()
-
-    def expect_page(self, status, since, seconds):
-        """Wait for the page through Prometheus, and directly. Return the text of the later one."""
-
-        def both():
-            pages = [(at, alert) for at, alert in self.heard(status, since) if alert.name == PAGE]
-            return {alert.labels["cluster"] for _, alert in pages} == {DIRECT, SCRAPED} and pages
-
-        pages = within(seconds, both)
-        assert pages, f"expected {PAGE} as {status} on both ways within {seconds:g} s"
-        self._timeline.say(f"{status} after {', '.join(f'{at - since:.0f} s' for at, _ in pages)}")
-        return text_of(pages[-1][1])
-
-    def expect_refusals(self, servers):
-        """While the page is open, no view is healthy, and no command allows a restart."""
-        for server in servers:
-            assert "Healthy" not in self.run(server, "status").stdout
-            assert self.run(server, "safe-to-restart").returncode == 1
-        assert self.run(servers[0], "maintenance", "start", "--wait", "1s").returncode == 1
-
-    def expect_no_wrong_advice(self, since):
-        time.sleep(max(0.0, since + TICKETS_WITHIN - time.time()))
-        others = [text_of(alert) for _, alert in self.heard("firing", since) if alert.name != PAGE]
-        assert [text for text in others if WRONG_ADVICE.search(text)] == []
-
-    def expect_rescued(self, keys):
-        """The cluster has these keys, and the sidecars' old token works."""
-        assert losses.missing(require("a leader", self.cluster.leader), keys) == []
-        self.until_healthy()
 
 
 @pytest.fixture
@@ -120,15 +21,45 @@ def operator(system, home):
     operator.print_notifications()
 
 
-def stored_identity(server):
-    """Return the identity of the data that a server's sidecar has stored. None if it has none."""
-    with closing(sqlite3.connect(f"file:{server.store}/raft-exporter.db?mode=ro", uri=True)) as database:
-        return database.execute("SELECT max(json_extract(value, '$.identity[0]')) FROM history").fetchone()[0]
+def snapshots_before(moment, copies):
+    """Return the snapshots in some data directories that are older than a Unix time, the newest first."""
+    folders = (each for copy in copies for each in copy.glob("**/raft/snapshots/*"))
+    return sorted((each for each in folders if each.stat().st_mtime < moment), key=getmtime, reverse=True)
 
 
-def text_of(alert):
-    parts = ("summary", "description") if alert.status == "firing" else ("resolution",)
-    return " ".join([f"{alert.name}:", *(alert.annotations.get(part, "") for part in parts)])
+@pytest.mark.parametrize("system", ["consul", "nomad"])
+def test_after_a_wrong_restore_the_copied_directory_brings_the_data_back(operator, system):
+    cluster, first = operator.cluster, operator.cluster.servers[0]
+    _, restore = table_commands("Restore a snapshot", system)
+    pack, search = recipe("Get a snapshot from a data directory", "recovery")
+    losses.compact_logs(cluster)
+    with losses.other_cluster(cluster) as other:
+        losses.write(other, "foreign", 1)
+        foreign = other.save_snapshot()
+    began = time.time()
+    cluster.leader().restore_snapshot(foreign)
+    assert "copy the data directory now" in operator.expect_page("firing", began, PAGED_WITHIN)
+    plan = operator.run(first, "recovery-plan").stdout
+    assert plan.index("Copy") < plan.index("-stale")
+    assert pack in plan
+    assert search.replace("copied.snap", "FILE") in plan
+
+    copies = [*map(losses.copy_data, cluster.servers)]
+    search = search.replace("NAME", operator.keys[-1])
+    for server in cluster.servers:  # the command succeeds, saves the foreign data, and deletes ours
+        assert losses.save_stale_snapshot(server)
+        assert operator.type(server, search.replace("copied", server.name)).stdout == "0\n"
+    assert snapshots_before(began, (each.data for each in cluster.servers)) == []
+
+    folder = snapshots_before(began, copies)[0]
+    assert operator.type(first, pack + search, folder).returncode == 0
+    packed = (folder / "copied.snap").read_bytes()
+    (cluster.home / "backup.snap").write_bytes(packed[: len(packed) // 2])
+    assert operator.type(first, restore).returncode
+    assert operator.type(first, restore.replace("backup", "copied"), folder).returncode == 0
+    operator.expect_rescued(operator.keys)
+    assert losses.missing(cluster.leader(), ["foreign-0"])
+    operator.expect_page("resolved", began, PATIENCE)
 
 
 @pytest.mark.parametrize("log", ["young", "compacted", "shorter"])
@@ -145,10 +76,12 @@ def test_a_foreign_leader_pages_and_the_rescue_keeps_all_data(operator, log):
         require("clients get the foreign data", lambda: first.read("foreign-0"))
         page = operator.expect_page("firing", began, PAGED_WITHIN)
         assert foreign.name in page or foreign.host in page
-        assert "-stale" in page
+        assert "copy the data directory now" in page
         operator.expect_refusals(cluster.servers)
         assert "-stale" in operator.run(first, "recovery-plan").stdout
         operator.expect_no_wrong_advice(began)
+        for server in cluster.servers:
+            losses.copy_data(server)
         snapshots = list(filter(None, map(losses.save_stale_snapshot, cluster.servers)))
         assert snapshots
     if log != "compacted":  # a short log can't overwrite a compacted one
