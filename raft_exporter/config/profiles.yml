@@ -121,7 +121,7 @@ consul:
       Otherwise, look in raft/snapshots of the copies for the newest folder from before the loss. Run this in that folder, to get a snapshot file:
 
       sha256sum meta.json state.bin > SHA256SUMS
-      tar -czf copied.snap meta.json state.bin SHA256SUMS
+      tar -b 1 -czf copied.snap meta.json state.bin SHA256SUMS
     - |-
       Choose the newest file that has your data: one from step 2 or 5, or your backup. You lose all later writes. To check a file, search it for a key or a job that only your cluster has. The count must not be 0:
 

@@ -1,5 +1,6 @@
 """Each command in the advice, the docs and the examples exists, according to the real program's help."""
 
+import json
 import re
 import subprocess
 from functools import cache
@@ -12,6 +13,7 @@ from lab.programs import find
 from raft_exporter.cli import main
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
+from tests.systems.recipes import recipe
 
 ROOT = Path(__file__).parents[2]
 STEPS = [each.step for check in CHECKS for each in (check, *check.causes)]
@@ -79,6 +81,19 @@ def test_the_commands_of_the_servers_exist(program):
 )
 def test_a_wrong_command_is_found(command):
     assert len([*mistakes("nomad", command)]) == 1
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("command", ["consul snapshot inspect", "nomad operator snapshot inspect"])
+def test_the_program_reads_a_snapshot_that_the_manual_has_packed(command, tmp_path):
+    program, *words = command.split()
+    pack, _ = recipe("Get a snapshot from a data directory", "recovery")
+    state = b"\x81\xa9LastIndex\x05" if program == "consul" else b"\x80"  # only the header, in MessagePack
+    (tmp_path / "state.bin").write_bytes(state)
+    meta = {"Version": 1, "ID": "2-5-1", "Index": 5, "Term": 2, "Size": len(state), "CRC": "AAAAAAAAAAA="}
+    (tmp_path / "meta.json").write_text(f"{json.dumps(meta)}\n")
+    subprocess.run(["sh", "-ec", pack], cwd=tmp_path, check=True)
+    assert b"2-5-1" in subprocess.check_output([find(program), *words, tmp_path / "copied.snap"], timeout=120)
 
 
 def test_our_own_commands_exist():
