@@ -80,7 +80,7 @@ def test_a_leader_with_another_identity_pages_with_its_name_and_the_rescue():
     problem = cluster.page().problem
     assert problem.title == "n3 leads with the data of another cluster. Committed writes are missing."
     assert problem.step.startswith("Restart no server")
-    assert "such as n1 (10.0.0.1), run consul snapshot save -stale" in problem.step
+    assert "such as n1 (10.0.0.1), copy the data directory now. Save or restore no snapshot" in problem.step
     assert cluster.statuses() == {"critical"}
     assert cluster.released() == set()
 

@@ -213,7 +213,7 @@ def test_a_recovered_server_with_the_missing_writes_is_not_called_down():
     story.run(40.0, ServerOpinion(cluster_id="a"), leading(), *ALL, recovered_without("n1", "n2"))
     assert story.state("n3") is State.OFFLINE
     page = story.health.exported.series["data_lost", ""]
-    assert "On each server with the missing writes, such as n3" in page.problem.step
+    assert "On each server that had the missing writes, such as n3" in page.problem.step
 
 
 @examples(
