@@ -23,9 +23,7 @@ alertmanager:
         - matchers: [alertname = Watchdog]
           receiver: "null"
         # For raft-exporter.
-{routes}
-        - matchers: [alertname =~ "Raft.+", severity = info]
-          receiver: "null"
+{route}
         # Add your own routes here.
     inhibit_rules:
       - source_matchers: [severity = critical]
@@ -46,11 +44,11 @@ alertmanager:
 def values() -> str:
     """Return the content of deploy/alertmanager/kube-prometheus-stack.yaml."""
     example = yaml.safe_load(alertmanager_text())
-    routes = example["route"]["routes"]
-    used = {route["receiver"] for route in routes}
+    (route,) = example["route"]["routes"]
+    used = {each["receiver"] for each in route["routes"]}
     return _VALUES.format(
         receivers=_items([each for each in example["receivers"] if each["name"] in used], 6),
-        routes=_items(routes, 8),
+        route=_items([route | {"receiver": "null"}], 8),
         inhibit_rules=_items(example["inhibit_rules"], 6),
     )
 

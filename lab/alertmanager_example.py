@@ -7,6 +7,10 @@ import yaml
 
 CONFIG = Path(__file__).parents[1] / "deploy" / "alertmanager" / "alertmanager.yml"
 SETTINGS = yaml.safe_load(CONFIG.read_text())
+(ROUTE,) = SETTINGS["route"]["routes"]
+"""The one route that users paste into a shared Alertmanager."""
+SENDING = [ROUTE | each for each in ROUTE["routes"]]
+"""The routes of the pages and of the tickets, each with the settings that it inherits."""
 MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]*)"?')
 
 

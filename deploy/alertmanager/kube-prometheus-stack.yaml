@@ -17,20 +17,19 @@ alertmanager:
         - matchers: [alertname = Watchdog]
           receiver: "null"
         # For raft-exporter.
-        - matchers: [alertname =~ "Raft.+", severity = critical]
-          receiver: pager
-          group_by: [cluster, namespace, external_cluster, alertname, peer, missing, worsened]
+        - matchers: [alertname =~ "Raft.+", severity =~ "critical|warning|info"]
+          receiver: 'null'
           group_wait: 1s
-          group_interval: 10s
-          repeat_interval: 4h
-        - matchers: [alertname =~ "Raft.+", severity = warning]
-          receiver: ticket
-          group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
-          group_wait: 1s
-          group_interval: 30s
-          repeat_interval: 24h
-        - matchers: [alertname =~ "Raft.+", severity = info]
-          receiver: "null"
+          group_interval: 35s
+          routes:
+          - matchers: [severity = critical]
+            receiver: pager
+            group_by: [cluster, namespace, external_cluster, alertname, peer, missing, worsened]
+            repeat_interval: 4h
+          - matchers: [severity = warning]
+            receiver: ticket
+            group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
+            repeat_interval: 24h
         # Add your own routes here.
     inhibit_rules:
       - source_matchers: [severity = critical]

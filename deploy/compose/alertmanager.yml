@@ -4,23 +4,23 @@
 # The labels cluster, namespace and external_cluster identify a cluster. If your rules use others, add them to each list.
 route:
   receiver: none
-  group_by: [cluster, namespace, external_cluster]
   routes:
-    # Put these two routes before a general route for a severity. Alertmanager uses the first one that matches.
-    # Each alert is a group of its own. In a shared group, it would wait, and a resolved alert would make it repeat.
-    - matchers: [alertname =~ "Raft.+", severity = critical]
-      receiver: pager
-      group_by: [cluster, namespace, external_cluster, alertname, peer, missing, worsened]
+    - matchers: [alertname =~ "Raft.+", severity =~ "critical|warning|info"]
+      receiver: none
       group_wait: 1s
-      group_interval: 10s
-      repeat_interval: 4h
-    # The sidecars have already waited for a page about the same fault.
-    - matchers: [alertname =~ "Raft.+", severity = warning]
-      receiver: ticket
-      group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
-      group_wait: 1s
-      group_interval: 30s
-      repeat_interval: 24h
+      # Keep this above the wait of your last Alertmanager, or that one repeats a page after its resolved message.
+      # Each further Alertmanager waits another 15 s (--cluster.peer-timeout), so this is enough for three.
+      group_interval: 35s
+      routes:
+        # Each alert is a group of its own. In a shared group, it would wait, and a resolved alert would make it repeat.
+        - matchers: [severity = critical]
+          receiver: pager
+          group_by: [cluster, namespace, external_cluster, alertname, peer, missing, worsened]
+          repeat_interval: 4h
+        - matchers: [severity = warning]
+          receiver: ticket
+          group_by: [cluster, namespace, external_cluster, alertname, peer, instance]
+          repeat_interval: 24h
 
 # The sidecars send one notification for each incident. These rules remove the duplicates from a sidecar that is cut off,
 # and can't know what the others have sent. `equal` also matches alerts without these labels.

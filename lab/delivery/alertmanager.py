@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from functools import cache
 
-from lab.alertmanager_example import SETTINGS, inhibits, matches
+from lab.alertmanager_example import SENDING, inhibits, matches
 from lab.delivery.exports import Labels, Post
 from lab.judges.belief import Heard
 from raft_exporter.config.durations import parse_duration
@@ -62,7 +62,7 @@ class Alertmanager:
 @cache
 def _route(labels: Labels) -> tuple[tuple[str, ...], float, float]:
     values = labels._asdict()
-    route = next(each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], values))
+    route = next(each for each in SENDING if matches(each["matchers"], values))
     key = tuple(values.get(name, "") for name in route["group_by"])
     return key, parse_duration(route["group_wait"]), parse_duration(route["group_interval"])
 

@@ -3,8 +3,9 @@
 import subprocess
 
 import pytest
+import yaml
 
-from lab.alertmanager_example import CONFIG, MATCHER, SETTINGS, inhibits, matches
+from lab.alertmanager_example import CONFIG, MATCHER, ROUTE, SENDING, SETTINGS, inhibits, matches
 from lab.programs import find
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.problems.consequences import is_part
@@ -27,9 +28,20 @@ def run(*command):
     return result.stdout
 
 
-def receiver(amtool, **labels):
+@pytest.fixture(scope="module")
+def shared(tmp_path_factory):
+    """Return the file of a company that has pasted our route before its own."""
+    general = {"matchers": ["severity = critical"], "receiver": "on-call"}
+    route = {"receiver": "default", "routes": [ROUTE, general]}
+    receivers = [{"name": "default"}, {"name": "on-call"}, *SETTINGS["receivers"][:3]]
+    file = tmp_path_factory.mktemp("shared") / "alertmanager.yml"
+    file.write_text(yaml.safe_dump({"route": route, "receivers": receivers}))
+    return file
+
+
+def receiver(amtool, file, **labels):
     arguments = [f"{name}={value}" for name, value in labels.items()]
-    return run(amtool, "config", "routes", "test", f"--config.file={CONFIG}", *arguments).strip()
+    return run(amtool, "config", "routes", "test", f"--config.file={file}", *arguments).strip()
 
 
 def labels_of(name, *, cluster="orders", peer="n1"):
@@ -53,18 +65,26 @@ def test_configuration_is_valid(amtool):
 
 @pytest.mark.lab
 @every_alert
-def test_severity_selects_the_receiver(amtool, name):
+def test_severity_selects_the_receiver_in_a_shared_alertmanager(amtool, shared, name):
     labels = labels_of(name)
-    assert receiver(amtool, **labels) == RECEIVERS[labels["severity"]]
+    assert receiver(amtool, shared, **labels) == RECEIVERS[labels["severity"]]
 
 
 @pytest.mark.lab
-def test_alerts_of_other_systems_are_not_routed(amtool):
-    assert receiver(amtool, alertname="NodeDown", severity="critical", cluster="orders") == "none"
+@pytest.mark.parametrize(
+    ("name", "severity", "expected"),
+    [
+        ("NodeDown", "critical", "on-call"),
+        ("NodeDown", "info", "default"),
+        ("RaftQuorumLost", "sev1", "default"),
+    ],
+)
+def test_other_alerts_and_other_severities_stay_with_the_company(amtool, shared, name, severity, expected):
+    assert receiver(amtool, shared, alertname=name, severity=severity) == expected
 
 
 def test_alerts_in_the_configuration_exist():
-    matchers = [matcher for route in SETTINGS["route"]["routes"] for matcher in route["matchers"]]
+    matchers = [*ROUTE["matchers"]]
     for rule in SETTINGS["inhibit_rules"]:
         matchers += [*rule["source_matchers"], *rule["target_matchers"]]
     patterns = {
@@ -73,8 +93,8 @@ def test_alerts_in_the_configuration_exist():
     assert {name for pattern in patterns - {"Raft.+"} for name in pattern.split("|")} <= set(ALERTS)
 
 
-def test_a_shared_alertmanager_needs_two_routes_and_three_inhibit_rules():
-    assert (len(SETTINGS["route"]["routes"]), len(SETTINGS["inhibit_rules"])) == (2, 3)
+def test_a_shared_alertmanager_needs_one_route_and_three_inhibit_rules():
+    assert (len(SETTINGS["route"]["routes"]), len(SETTINGS["inhibit_rules"])) == (1, 3)
 
 
 def test_only_a_lost_quorum_inhibits_pages_and_only_its_milder_forms():
@@ -102,7 +122,7 @@ def test_both_sides_of_an_isolation_open_one_ticket():
 def test_each_alert_of_a_check_is_a_group_of_its_own(name):
     """Prometheus repeats resolved alerts, and Alertmanager then sends their whole group again."""
     distinguishing = {"alertname"} | ALERTS[name]["labels"].keys() & {"peer", "missing", "worsened"}
-    routes = [each for each in SETTINGS["route"]["routes"] if matches(each["matchers"], labels_of(name))]
+    routes = [each for each in SENDING if matches(each["matchers"], labels_of(name))]
     is_sent = ALERTS[name]["labels"]["severity"] != "info"
     assert [distinguishing <= set(route["group_by"]) for route in routes] == [True] * is_sent
 
@@ -121,6 +141,5 @@ def test_inhibitions_work_without_cluster_label(name):
 
 @pytest.mark.parametrize("label", ["cluster", "namespace", "external_cluster"])
 def test_clusters_that_differ_in_one_label_are_neither_grouped_nor_inhibit_each_other(label):
-    route = SETTINGS["route"]
-    assert all(label in each.get("group_by", route["group_by"]) for each in route["routes"])
+    assert all(label in each["group_by"] for each in SENDING)
     assert all(label in each["equal"] for each in SETTINGS["inhibit_rules"])
