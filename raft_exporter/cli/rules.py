@@ -16,8 +16,6 @@ from raft_exporter.runtime.packaged_files import ALERT_FILE, rules_text, write_o
 RuleFormat: TypeAlias = Literal["prometheus", "kubernetes"]
 
 _KUBERNETES_FILE: Final = "raft-exporter.prometheusrule.yml"
-_RECORDING_FILES: Final = ("raft.rules.yml", "raft.earlier.yml")
-"""The files in which version 0.10.0 writes recording rules."""
 
 
 @click.command(epilog="Example: raft-exporter rules --to /etc/prometheus/raft")
@@ -49,12 +47,6 @@ _RECORDING_FILES: Final = ("raft.rules.yml", "raft.earlier.yml")
     "--alerts-only",
     is_flag=True,
     help="Leave out the recording rules. An alert can then resolve while its sidecar can't be scraped.",
-)
-@click.option(
-    "--without-inhibition",
-    is_flag=True,
-    expose_value=False,
-    help="Has no effect, because the same rules work with and without inhibit rules.",
 )
 @site_options
 @click.option(
@@ -99,23 +91,6 @@ def rules(
         return
     for path in write_out(to, {name: text}):
         click.echo(f"wrote {path}")
-    if format_ == "prometheus":
-        _empty_recording_files(to)
-
-
-def _empty_recording_files(folder: Path) -> None:
-    """Empty the files with the recording rules of 0.10.0 in ``folder``, and warn about each.
-
-    Those rules read metrics that the sidecars do not export, so their series would hide problems. The files
-    are not deleted, because ``promtool check config`` fails if ``rule_files`` names a missing file.
-    """
-    found = [name for name in _RECORDING_FILES if (folder / name).exists()]
-    for path in write_out(folder, dict.fromkeys(found, "groups: []\n")):
-        click.echo(
-            f"warning: emptied {path}, because its recording rules no longer work. "
-            "Remove the file from rule_files in Prometheus, and delete it",
-            err=True,
-        )
 
 
 def _check_alert_labels(site: Site) -> None:

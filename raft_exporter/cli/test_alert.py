@@ -94,12 +94,6 @@ def test_alert(
         )
     for error in managers.errors if managers else ():
         show(f"warning: the test continues without an Alertmanager: {error}", err=True)
-    for file in monitoring.files_with_recording_rules():
-        show(
-            f"warning: Prometheus loads outdated recording rules from {file}. Their series miss problems. "
-            "Load only the rules that 'raft-exporter rules' writes",
-            err=True,
-        )
     client.start_test_alert()
     try:
         _follow_to_rule(client, journey, monitoring)

@@ -17,8 +17,8 @@ MINIMAL = SETTINGS | {"inhibit_rules": []}
 RIGHT = ["cluster", "alertname", "missing", "worsened"]
 
 
-def warnings(config, *, labels=LABELS):
-    rules = LoadedRules(labels, {"cluster", "namespace"})
+def warnings(config):
+    rules = LoadedRules(LABELS, {"cluster", "namespace"})
     return misfits(parse_routing(yaml.safe_dump(config)), rules, TEST)
 
 
@@ -29,15 +29,6 @@ def routed(**route):
 @pytest.mark.parametrize("config", [SETTINGS, MINIMAL])
 def test_the_example_fits_with_and_without_its_inhibit_rules(config):
     assert warnings(config) == []
-
-
-def test_an_inhibit_rule_of_0_10_is_named_only_beside_later_alert_rules():
-    rule = {"source_match": {"alertname": "RaftQuorumLost"}, "target_match": {"alertname": "RaftNoReporters"}}
-    config = MINIMAL | {"inhibit_rules": [rule]}
-    (found,) = warnings(config)
-    assert "can hide a page, such as RaftNoReporters. Replace them" in found
-    earlier = {name: {"severity": labels["severity"]} for name, labels in LABELS.items()}
-    assert warnings(config, labels=earlier) == []
 
 
 @pytest.mark.parametrize(

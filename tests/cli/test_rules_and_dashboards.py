@@ -72,26 +72,6 @@ def test_alerts_only_leaves_out_the_recording_rules():
     assert len(alerts) == len(rulebook.RULES) - 3
 
 
-def test_without_inhibition_is_accepted_and_has_no_effect():
-    assert printed("rules", "--without-inhibition") == RULES
-
-
-@pytest.mark.parametrize("name", ["raft.rules.yml", "raft.earlier.yml"])
-def test_a_file_with_recording_rules_is_emptied_and_named_until_it_is_deleted(tmp_path, name):
-    file, other = tmp_path / name, tmp_path / "backup.rules.yml"
-    recording = "groups: [{name: a, rules: [{record: b, expr: up}]}]"
-    for each in (file, other):
-        each.write_text(recording)
-    for _ in ("with rules", "empty"):
-        result = run("rules", "--to", tmp_path)
-        assert (result.exit_code, result.stdout) == (0, f"wrote {tmp_path / ALERT_FILE}\n")
-        assert result.stderr.startswith(f"warning: emptied {file}, ")
-        assert (file.read_text(), other.read_text()) == ("groups: []\n", recording)
-    file.unlink()
-    assert run("rules", "--to", tmp_path).stderr == ""
-    assert not file.exists()
-
-
 @pytest.mark.parametrize(
     ("given", "written"),
     [

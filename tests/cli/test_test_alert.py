@@ -103,7 +103,7 @@ class Way:
     def loaded(self):
         query = f"topk by ({', '.join(self.grouping)}, raft_peer) (1, raft_cluster_alert)"
         rules = [{"query": query} | each for each in self.rules]
-        return {"data": {"groups": [{"file": "/etc/raft.yml", "rules": rules}]}}
+        return {"data": {"groups": [{"rules": rules}]}}
 
     def has(self, stage):
         return self.active and STAGES.index(self.reached) >= STAGES.index(stage)
@@ -163,13 +163,6 @@ def test_each_stage_is_shown_when_it_has_the_alert(way):
         'Prometheus scrapes the sidecars of all members, and no others, as {cluster="orders"}',
     ]
     assert (result.stderr, way.active) == ("", False)
-
-
-def test_outdated_recording_rules_get_a_warning_that_names_their_file(way):
-    way.rules.append({"name": "cluster:raft_problem:active"})
-    result = send()
-    assert result.exit_code == 0
-    assert result.stderr.startswith("warning: Prometheus loads outdated recording rules from /etc/raft.yml.")
 
 
 def test_a_page_in_place_of_the_metrics_of_alertmanager_is_an_error(way):

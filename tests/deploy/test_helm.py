@@ -193,15 +193,6 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
 
 
 @pytest.mark.lab
-@pytest.mark.parametrize("value", [True, False])
-@pytest.mark.parametrize("name", ["alertsOnly", "withoutInhibition"])
-def test_the_values_for_other_forms_of_the_rules_are_accepted_and_have_no_effect(
-    helm, resources, name, value
-):
-    assert rendered(helm, {"prometheusRule": {name: value}}) == resources
-
-
-@pytest.mark.lab
 @pytest.mark.parametrize(("part", "kind"), PARTS.items())
 def test_resources_can_be_disabled(helm, part, kind):
     assert kind not in {each["kind"] for each in rendered(helm, {part: {"enabled": False}})}

@@ -34,8 +34,6 @@ prometheusRule:
   enabled: true
   # Labels that the `ruleSelector` of your Prometheus selects.
   labels: {}
-  # Has no effect, because the same rules work with and without inhibit rules.
-  withoutInhibition: false
 
 dashboards:
   enabled: true

@@ -35,7 +35,6 @@ def misfits(routing: Routing, rules: LoadedRules, test: AlertLabels) -> list[str
         # The settings of a route that hides ours are meant for other alerts, so they need no warning.
         return [
             *(_hiding_routes(routing, alerts) or _shared_groups(routing, alerts, rules.identity)),
-            *_outdated_inhibitions(routing, alerts),
             *lost_tickets(routing, _tickets(alerts)),
         ]
     except UnreadableMatcherError as error:
@@ -79,20 +78,6 @@ def _hiding_routes(routing: Routing, alerts: Sequence[AlertLabels]) -> list[str]
         "Move the routes of raft-exporter above it"
         for matchers in dict.fromkeys(names)
     ]
-
-
-def _outdated_inhibitions(routing: Routing, alerts: Sequence[AlertLabels]) -> Iterator[str]:
-    """Yield a warning if Alertmanager has the inhibit rules of 0.10.0, and Prometheus has later alert rules.
-
-    In that version, RaftQuorumLost inhibits RaftNoReporters. Its alerts lack the label ``worsened``.
-    """
-    blind = [each for each in alerts if each["alertname"] == "RaftNoReporters"]
-    is_hidden = any(rule.has_raft_source and any(map(rule.targets, blind)) for rule in routing.inhibit_rules)
-    if is_hidden and any("worsened" in each for each in alerts):
-        yield (
-            "Alertmanager's inhibit rules for raft-exporter can hide a page, such as RaftNoReporters. "
-            "Replace them with those in deploy/alertmanager/alertmanager.yml"
-        )
 
 
 def _shared_groups(routing: Routing, alerts: Sequence[AlertLabels], identity: set[str]) -> Iterator[str]:

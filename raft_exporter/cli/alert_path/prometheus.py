@@ -19,8 +19,6 @@ _RAISED: Final = " or ".join(
 _GROUPING: Final = re.compile(r"\bby ?\(([\w, ]+?)(?:, raft_peer)?\)")
 """Matches the first ``by (...)`` in the test alert's rule. Its labels distinguish the clusters."""
 _LOOPBACK: Final = re.compile(r"\A(https?://)(?:localhost|127\.[0-9.]+|\[::1\])(?=[:/]|\Z)")
-_RECORDED: Final = "cluster:raft_problem:active"
-"""One of the recording rules of version 0.10.0. It shows that Prometheus has loaded them."""
 
 
 class _Answer[T](Struct):
@@ -43,7 +41,6 @@ class _Rule(Struct):
 
 class _Group(Struct):
     rules: list[_Rule]
-    file: str = ""
 
 
 class _Groups(Struct):
@@ -122,21 +119,12 @@ class Prometheus(HttpServer):
         queries = self._queries()
         return LoadedRules(labels, _identity(queries))
 
-    def files_with_recording_rules(self) -> list[str]:
-        """Return the loaded files that have the recording rules of version 0.10.0.
-
-        Those rules read metrics that the sidecars do not export, so their series hide problems.
-        """
-        return [group.file for group in self._groups() if any(rule.name == _RECORDED for rule in group.rules)]
-
     def _queries(self) -> dict[str, str]:
         return {rule.name: rule.query for rule in self._rules()}
 
     def _rules(self) -> list[_Rule]:
-        return [rule for group in self._groups() for rule in group.rules]
-
-    def _groups(self) -> list[_Group]:
-        return self.json("/api/v1/rules", _Answer[_Groups]).data.groups
+        groups = self.json("/api/v1/rules", _Answer[_Groups]).data.groups
+        return [rule for group in groups for rule in group.rules]
 
     def _series(self, query: str) -> list[dict[str, str]]:
         return [each.metric for each in self.json("/api/v1/query", _Answer[_Vector], query=query).data.result]
