@@ -5,12 +5,16 @@ from pathlib import Path
 
 import yaml
 
+from raft_exporter.config.durations import parse_duration
+
 CONFIG = Path(__file__).parents[1] / "deploy" / "alertmanager" / "alertmanager.yml"
 SETTINGS = yaml.safe_load(CONFIG.read_text())
 (ROUTE,) = SETTINGS["route"]["routes"]
 """The one route that users paste into a shared Alertmanager."""
 SENDING = [ROUTE | each for each in ROUTE["routes"]]
 """The routes of the pages and of the tickets, each with the settings that it inherits."""
+GROUP_INTERVAL = parse_duration(ROUTE["group_interval"])
+"""Seconds for which a resolved message can wait in Alertmanager."""
 MATCHER = re.compile(r'(\w+) (=~|!~|=) "?([^"]*)"?')
 
 

@@ -5,7 +5,7 @@ import subprocess
 import pytest
 import yaml
 
-from lab.alertmanager_example import SETTINGS
+from lab.alertmanager_example import ROUTE, SENDING, SETTINGS
 from lab.programs import find
 from raft_exporter.cli.alert_path.fit import LoadedRules, misfits, ticket_receivers
 from raft_exporter.cli.alert_path.routing import parse_routing
@@ -17,18 +17,84 @@ MINIMAL = SETTINGS | {"inhibit_rules": []}
 RIGHT = ["cluster", "alertname", "missing", "worsened"]
 
 
-def warnings(config):
+def warnings(config, peers=1):
     rules = LoadedRules(LABELS, {"cluster", "namespace"})
-    return misfits(parse_routing(yaml.safe_dump(config)), rules, TEST)
+    return misfits(parse_routing(yaml.safe_dump(config)), rules, TEST, peers)
 
 
-def routed(**route):
-    return MINIMAL | {"route": {"receiver": "pager", "group_by": RIGHT} | route}
+def routed(routes=(), **route):
+    """Return a file with these routes, and then one that drops the severity ``info``."""
+    routes = [*routes, {"match": {"severity": "info"}, "receiver": "none"}]
+    return MINIMAL | {"route": {"receiver": "pager", "group_by": RIGHT, "routes": routes} | route}
+
+
+def shared(*routes, **root):
+    """Return the file of a company, whose default receiver is ``email``."""
+    return SETTINGS | {"route": {"receiver": "email", "routes": list(routes)} | root}
 
 
 @pytest.mark.parametrize("config", [SETTINGS, MINIMAL])
 def test_the_example_fits_with_and_without_its_inhibit_rules(config):
     assert warnings(config) == []
+
+
+@pytest.mark.parametrize("peers", [1, 2, 3])
+def test_the_pasted_route_inherits_no_fault_from_the_company(peers):
+    assert warnings(shared(ROUTE, group_by=["team"], group_interval="5s"), peers) == []
+
+
+@pytest.mark.parametrize(
+    ("peers", "interval", "wait", "enough"),
+    [(2, "10s", "15s", "20s"), (2, "15s", "15s", "20s"), (3, "30s", "30s", "35s"), (4, "35s", "45s", "50s")],
+)
+def test_an_interval_that_ends_while_the_last_peer_waits_is_named(peers, interval, wait, enough):
+    assert warnings(shared(ROUTE | {"group_interval": interval}), peers) == [
+        f"an alert can come again after its resolved message: the last of {peers} Alertmanagers waits {wait} "
+        f"by default, and the route to {receiver} has group_interval: {interval}. Set it to {enough} or more"
+        for receiver in ("pager", "ticket")
+    ]
+    assert warnings(shared(ROUTE | {"group_interval": enough}), peers) == []
+
+
+@pytest.mark.parametrize(
+    ("peers", "root", "count"),
+    [(2, "10s", 2), (1, "10s", 0), (2, "1m30s", 0), (2, "1y", 0), (3, "", 0)],
+)
+def test_an_inherited_interval_counts(peers, root, count):
+    found = warnings(shared(ROUTE | {"group_interval": ""}, group_interval=root), peers)
+    assert ["group_interval: 10s" in each for each in found] == [True] * count
+
+
+FLAT = [each | {"routes": []} for each in SENDING]
+
+
+@pytest.mark.parametrize(
+    ("routes", "receiver"),
+    [
+        (FLAT, "email"),
+        ([ROUTE | {"receiver": ""}], "email"),
+        ([*FLAT, {"match": {"team": "db"}, "receiver": "slack"}], "slack"),
+    ],
+    ids=["no route for info", "our route inherits the receiver", "a general route"],
+)
+def test_a_receiver_that_gets_info_by_accident_is_named(routes, receiver):
+    (found,) = warnings(shared(*routes))
+    assert found.startswith(
+        f"alerts of severity info, such as RaftOverrideActive, notify the receiver {receiver},"
+    )
+
+
+@pytest.mark.parametrize(
+    "routes",
+    [
+        [ROUTE | {"receiver": "slack"}],
+        [*FLAT, {"match": {"severity": "info"}, "receiver": "slack"}],
+        [{"receiver": "slack", "group_by": ["..."], "continue": True}, ROUTE],
+    ],
+    ids=["in our route", "in a route for info", "a copy of all alerts"],
+)
+def test_info_may_be_sent_on_purpose(routes):
+    assert warnings(shared(*routes)) == []
 
 
 @pytest.mark.parametrize(
@@ -65,8 +131,8 @@ def before_ours(*routes):
 )
 def test_a_route_that_hides_ours_is_named(route, named):
     assert warnings(before_ours(route | {"receiver": "pager"})) == [
-        f"Alertmanager's route with {named} takes the alerts before their own routes do. "
-        "Move the routes of raft-exporter above it"
+        f"Alertmanager's route with {named} takes the alerts before their own route does. "
+        "Move the route of raft-exporter above it"
     ]
 
 

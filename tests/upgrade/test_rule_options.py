@@ -15,8 +15,6 @@ from tests.rules.rulebook import ALERTS
 pytestmark = pytest.mark.lab
 
 ADDED = {"team": "storage", "namespace": "monitoring", "cluster": "prod", "job": "sidecars"}
-REMOVED = {"RaftExporterOutdated"}
-"""The alerts whose removal the changelog announces."""
 
 
 def added_labels(text):
@@ -34,13 +32,13 @@ def test_the_alerts_have_the_added_labels_of_the_last_release(released):
     words = ["rules", "--alerts-only", *(f"--alert-label={name}={value}" for name, value in ADDED.items())]
     checkout = released(LAST_RELEASE)
     before = subprocess.check_output([sys.executable, "-m", "raft_exporter", *words], cwd=checkout)
-    kept = {(alert, name) for alert, name in added_labels(before) if alert not in REMOVED}
-    assert set() < kept <= added_labels(printed(*words))
+    assert set() < added_labels(before) <= added_labels(printed(*words))
 
 
-def test_test_alert_names_what_to_change_in_the_alertmanager_file_of_the_last_release(released):
-    routing = parse_routing((released(LAST_RELEASE) / "deploy/alertmanager/alertmanager.yml").read_text())
+def test_test_alert_names_what_to_change_in_a_shared_pair_with_the_routes_of_the_last_release(released):
+    example = yaml.safe_load((released(LAST_RELEASE) / "deploy/alertmanager/alertmanager.yml").read_text())
+    shared = parse_routing(yaml.safe_dump(example | {"route": example["route"] | {"receiver": "email"}}))
     rules = LoadedRules({name: rule.source["labels"] for name, rule in ALERTS.items()}, {"cluster"})
-    grouping, inhibition = misfits(routing, rules, {"alertname": "RaftTestAlert", "cluster": "orders"})
-    assert grouping.startswith("the page about a graver effect can wait up to 10s behind another page.")
-    assert "Replace them with those in deploy/alertmanager/alertmanager.yml" in inhibition
+    again, info = misfits(shared, rules, {"alertname": "RaftTestAlert", "cluster": "orders"}, peers=2)
+    assert "the route to pager has group_interval: 10s" in again
+    assert info.startswith("alerts of severity info")

@@ -43,6 +43,11 @@ class _Cluster(Struct):
     name: str = ""
     peers: list[_Named] | None = None
 
+    @property
+    def size(self) -> int:
+        """The number of Alertmanagers. One that runs without clustering lists no peer, not even itself."""
+        return len(self.peers) if self.peers else 1
+
 
 class _Text(Struct):
     original: str
@@ -164,7 +169,9 @@ class Alertmanagers:
         If several Alertmanagers cause the same warning, it is returned once.
         """
         found = (
-            text for peer, alert in self._copies() for text in misfits(peer.routing, rules, alert.labels)
+            text
+            for peer, alert in self._copies()
+            for text in misfits(peer.routing, rules, alert.labels, peer.cluster.size)
         )
         return list(dict.fromkeys(found))
 

@@ -90,6 +90,11 @@ class Route(Struct):
             *(f'{name}=~"{value}"' for name, value in self.match_re.items()),
         ]
 
+    @property
+    def labels(self) -> set[str]:
+        """The labels that the route's own matchers test."""
+        return {_parts(each)[0] for each in self.conditions}
+
 
 _DEFAULTS: Final = Route(group_wait="30s", group_interval="5m")
 
