@@ -5,9 +5,8 @@ import requests
 import yaml
 
 from lab.acceleration import accelerated
-from lab.alertmanager_example import SETTINGS
+from lab.alertmanager_example import ROUTE, SETTINGS
 from lab.home import QUICK
-from lab.programs import find
 from lab.raftnodes.answers import member_states
 from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import TOKEN, Process, until
@@ -16,6 +15,7 @@ from raft_exporter.demo.ports import free_ports
 from raft_exporter.demo.receiver import Receiver
 from tests.cli.commands import printed, run
 from tests.e2e.accelerated_sidecar import SPEED
+from tests.e2e.alertmanagers import answer, start_alertmanagers
 from tests.e2e.runner import TIMEOUT
 from tests.integration.scrape import until_healthy
 
@@ -40,41 +40,17 @@ def receiver():
         yield receiver
 
 
-def answer(url, **query):
-    try:
-        return requests.get(url, params=query, timeout=5).json()
-    except requests.RequestException:
-        return None
-
-
 def alertmanagers(home, receiver, to, count=1, *, fits=True):
     """Start a cluster that routes the test alert ``to`` a receiver. The last address is the sender."""
-    fast = {"group_wait": "0s", "group_interval": "1s", "group_by": ["..." if fits else "namespace"]}
+    route = {"receiver": to, "group_wait": "0s", "group_interval": "1s", "group_by": ["namespace"]}
+    ours = ROUTE | {"receiver": "null", "routes": [each | {"receiver": to} for each in ROUTE["routes"]]}
     watchdog = {"matchers": ["alertname = Watchdog"], "receiver": "pager", "repeat_interval": "1s"}
     config = {
-        "route": {"receiver": to, **fast, "routes": [watchdog]},
+        "route": route | {"routes": [ours, watchdog] if fits else [watchdog]},
         "receivers": [{"name": "null"}, {"name": "pager", "webhook_configs": [{"url": receiver.url}]}],
         "inhibit_rules": SETTINGS["inhibit_rules"] if fits else [],
     }
-    (home.path / "alertmanager.yml").write_text(yaml.safe_dump(config))
-    program = find("alertmanager")
-    addresses = [f"127.0.0.1:{port}" for port in free_ports(2 * count)]
-    web, gossip = addresses[:count], addresses[count:]
-    for number in range(count):
-        command = [
-            *(program, f"--config.file={home.path}/alertmanager.yml", f"--storage.path={home.path}/{number}"),
-            *(f"--web.listen-address={web[number]}", f"--cluster.listen-address={gossip[number]}"),
-            *(f"--cluster.peer={each}" for each in gossip),
-            *("--cluster.gossip-interval=50ms", "--cluster.reconnect-interval=1s"),
-        ]
-        home.run(Process("alertmanager", command, home.path / f"alertmanager-{number}.log"))
-
-    def name(address):
-        cluster = (answer(f"http://{address}/api/v2/status") or {}).get("cluster", {})
-        return cluster.get("status") == "ready" and len(cluster["peers"]) == count and cluster["name"]
-
-    names = {each: until("the peers have joined", lambda each=each: name(each), TIMEOUT) for each in web}
-    return sorted(web, key=names.get, reverse=True)
+    return start_alertmanagers(home, yaml.safe_dump(config), count)
 
 
 def prometheus(home, targets, managers):
@@ -145,10 +121,12 @@ def test_a_shared_label_and_a_different_label_are_named(clusters, home, receiver
     assert 'the sidecar of n3 has the labels {cluster="typo"}' in result.stderr
 
 
-def test_a_group_of_several_pages_gives_a_warning(clusters, home, receiver):
+def test_a_pair_without_our_route_gets_a_warning_for_each_fault(clusters, home, receiver):
     own, _ = clusters
     managers = alertmanagers(home, receiver, "pager", count=2, fits=False)
     result = send(own, prometheus(home, [(own.targets, {"cluster": "orders"})], managers))
     assert result.exit_code == 0
-    (late,) = result.stderr.splitlines()
+    late, again, info = result.stderr.splitlines()
     assert "can wait up to 1s behind another page. Add alertname, cluster, missing, worsened to" in late
+    assert "the last of 2 Alertmanagers waits 15s" in again
+    assert "alerts of severity info, such as RaftOverrideActive" in info
