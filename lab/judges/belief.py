@@ -10,13 +10,14 @@ from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
+from lab.alertmanager_example import GROUP_INTERVAL
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 
 NOTICED: Final = 10.0
 """Seconds until the sidecars trust a change."""
 _KEPT_FIRING: Final = 15.0
-_ENDING: Final = _KEPT_FIRING + 30.0
+_ENDING: Final = _KEPT_FIRING + GROUP_INTERVAL
 """Seconds from the last text of an alert to its resolved message: ``keep_firing_for``, ``group_interval``."""
 _HANDOVER: Final = 30.0
 """Seconds for which a resolved message that names a problem stands in for the page about it."""

@@ -26,7 +26,7 @@ from tests.integration.scrape import PATIENCE, until_healthy
 
 ROOT = Path(__file__).parents[2]
 STAND_INS = """
-helm() { shift; command helm template $(printf '%s\\n' "$@" | grep -vxe --install -e --reuse-values); }
+helm() { shift; command helm template $(printf '%s\\n' "$@" | grep -vxe --install -e '--.*reuse-values'); }
 kubectl() {
   case $1 in
     exec) "${@:6}" ;;

@@ -6,6 +6,7 @@ import time
 from contextlib import contextmanager
 from math import inf
 
+from lab.alertmanager_example import GROUP_INTERVAL
 from lab.faults import slow_entries
 from lab.judges import emergencies, judge
 from lab.judges.history import Promise, Readback, Rule
@@ -289,6 +290,8 @@ class Examination:
             self.say("wait for the end of the alerts")
             within(3 * judge.ENDED_WITHIN, over, interval=3)
         rest.ended = time.time()
+        # Otherwise, the same page of the next step would join the open one, and send nothing.
+        within(GROUP_INTERVAL + _ALERT_LATENCY, lambda: not self.monitor.awaits_resolved_page())
 
 
 @contextmanager

@@ -119,6 +119,10 @@ class Monitor:
         """Return the alerts that fire now."""
         return list(self._active.values())
 
+    def awaits_resolved_page(self):
+        """Return whether a page has ended, and its resolved message still waits in Alertmanager."""
+        return any(("severity", "critical") in key for key in self._open.copy().keys() - self._active.keys())
+
     def problems(self):
         """Return the checks that the sidecars of the members report now, also those not yet confirmed."""
         return {key[0] for each in self._cluster.servers for key in self._checks.get(each.name, ())}

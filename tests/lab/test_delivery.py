@@ -27,7 +27,7 @@ def test_a_page_outlasts_its_range_while_the_target_is_down():
     {
         "a page waits for a second": ((inf, inf), (20, 100), [(AT_RISK, 21)]),
         "a lost quorum inhibits it": ((20, 100), (20, 100), [(LOST, 21)]),
-        "it outlasts the lost quorum": ((20, 60), (20, 100), [(LOST, 21), (AT_RISK, 81)]),
+        "it outlasts the lost quorum": ((20, 60), (20, 100), [(LOST, 21), (AT_RISK, 91)]),
     },
 )
 def test_alertmanager_waits_and_inhibits_as_its_file_says(graver, milder, sent):
@@ -37,7 +37,7 @@ def test_alertmanager_waits_and_inhibits_as_its_file_says(graver, milder, sent):
 
 def test_an_alert_that_ends_under_a_cover_is_resolved_when_prometheus_repeats_it():
     heard = deliver(exported(("quorum_lost", "", 60, 135), ("quorum_at_risk", "", 20, 100))).heard
-    assert [(each.name, each.at) for each in heard if not each.firing] == [(LOST, 151), (AT_RISK, 165)]
+    assert [(each.name, each.at) for each in heard if not each.firing] == [(AT_RISK, 165), (LOST, 166)]
 
 
 def test_a_direct_alert_lasts_until_the_latest_expiry():

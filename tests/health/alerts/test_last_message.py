@@ -2,6 +2,7 @@
 
 import pytest
 
+from lab.alertmanager_example import GROUP_INTERVAL
 from lab.delivery.setups import FASTEST, SETUPS, Setup
 from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
@@ -31,7 +32,8 @@ def test_a_short_outage_between_two_scrapes_does_not_use_up_the_page_of_a_lastin
 @pytest.mark.slow
 def test_an_outage_that_returns_after_its_resolved_message_pages_again():
     sidecars = Watched()
-    without(without(without(sidecars, "n2", "n3", seconds=6), seconds=100), "n2", "n3", seconds=20)
+    calm = 90 + int(GROUP_INTERVAL)
+    without(without(without(sidecars, "n2", "n3", seconds=6), seconds=calm), "n2", "n3", seconds=20)
     for setup in (FASTEST, Setup(direct=True), Setup(0, direct=True)):
         assert [(each.name, each.firing) for each in sidecars.heard(setup)][:3] == [
             (LOST, True),
