@@ -11,6 +11,7 @@
 | cause a fault | ``faults`` |
 | write through each server | ``writer`` |
 | receive notifications | ``monitoring.Alerting`` |
+| receive them through a pair of Alertmanagers that other teams share | ``company`` |
 | ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
 | get notifications without processes, with a driven clock | ``delivery`` |
 | judge what happened | ``judges`` |

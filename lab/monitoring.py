@@ -19,7 +19,7 @@ from raft_exporter.demo.monitoring import DemoMonitoring, Watch, Wrap, shipped_r
 from raft_exporter.demo.receiver import Notification, Receiver
 
 _TIMEOUT: Final = 5.0
-_EXAMPLE_RECEIVER: Final = "http://127.0.0.1:9099"
+EXAMPLE_RECEIVER: Final = "http://127.0.0.1:9099"
 
 
 WHOLE: Final = (
@@ -49,6 +49,13 @@ class Sample(Struct, frozen=True):
 
 class Monitoring(DemoMonitoring):
     """The programs of the demo. Their Prometheus can also be queried and restarted."""
+
+    def mesh_size(self) -> int:
+        """Return how many Alertmanagers this one knows, itself included. 0 until its mesh has settled."""
+        with contextlib.suppress(requests.RequestException):
+            mesh = requests.get(f"{self.alertmanager_url}/api/v2/status", timeout=_TIMEOUT).json()["cluster"]
+            return {"disabled": 1, "ready": len(mesh.get("peers") or ())}.get(mesh["status"], 0)
+        return 0
 
     def restart_prometheus(self) -> None:
         """Restart Prometheus and wait until it answers."""
@@ -95,7 +102,7 @@ class Alerting(Monitoring):
     """The shipped rules and routes, up to the receiver. Their durations are divided by ``speed``.
 
     ``targets`` are HOST:PORT by cluster. ``listen`` creates the socket of the receiver.
-    ``routes`` replaces the example for Alertmanager, and has the same webhooks.
+    ``routes`` replaces the example for Alertmanager, and has the same webhooks. ``Watch`` describes ``mesh``.
     """
 
     def __init__(
@@ -109,13 +116,19 @@ class Alerting(Monitoring):
         listen: Callable[[], socket.socket] | None = None,
         alertmanager_port: int = 0,
         routes: Path = CONFIG,
+        mesh: Sequence[str] = (),
     ) -> None:
         for program in ("prometheus", "alertmanager"):
             find(program)
         self._receiver, self._stack = Receiver(listen), contextlib.ExitStack()
         rules = shipped_rules(home, lambda text: accelerated(text, speed))
-        config = accelerated(routes.read_text().replace(_EXAMPLE_RECEIVER, self._receiver.url), speed)
-        super().__init__(home, Watch(targets, rules, interval, config), wrap, alertmanager_port)
+        config = accelerated(routes.read_text().replace(EXAMPLE_RECEIVER, self._receiver.url), speed)
+        super().__init__(home, Watch(targets, rules, interval, config, mesh=mesh), wrap, alertmanager_port)
+
+    @property
+    def replicas(self) -> list[Monitoring]:
+        """Each Prometheus with its Alertmanager."""
+        return [self]
 
     def start(self) -> None:
         self._stack.enter_context(self._receiver)

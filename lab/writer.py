@@ -71,6 +71,8 @@ class Writer:
                 key, value, began = f"{server.name}-{count % _KEYS}", next(values), time.time()
                 responses.clear()
                 error = _put(server, session, key, str(value), self.timeout)
+                if server.variant.clients_reconnect:
+                    session.close()
                 write = Write(server.name, began, acknowledged=not error, key=key, value=value)
                 write.is_redirected = any(response.is_redirect for response in responses)
                 self._record(write)

@@ -9,6 +9,7 @@ from lab.judges.belief import Heard
 from lab.judges.blame import Blockade
 from lab.timeline import Span
 from lab.writer import WRITE_INTERVAL, WRITE_TIMEOUT, Write
+from raft_exporter.demo.receiver import Notification
 
 RESTART_TIME = 45.0
 """Seconds. By default, the examination sets this in place of the five minutes of the docs."""
@@ -21,6 +22,8 @@ class Rule(StrEnum):
     NEEDS_A_PERSON = "A notification needs a person"
     ONLY_ONCE = "One cause notifies once"
     NOT_AFTER_THE_REPAIR = "Nothing new after the repair"
+    NOT_AFTER_THE_ALL_CLEAR = "Nothing comes again after its all-clear"
+    OUR_RECEIVERS = "Our alerts reach only our receivers"
     NO_FALSE_REPORT = "No false report"
     RIGHT_BLAME = "The server at fault is named, and no other"
     TEXTS_AGREE = "No text contradicts the evidence"
@@ -128,6 +131,8 @@ class History:
     steps: list[Step] = field(default_factory=list)
     alerts: list[Alert] = field(default_factory=list)
     messages: list[Message] = field(default_factory=list)
+    notifications: list[Notification] = field(default_factory=list)
+    """The calls of the webhooks, as they arrived."""
     heard: list[Heard] = field(default_factory=list)
     """Each alert in each notification, firing or resolved, with its texts."""
     leaders: list[Span] = field(default_factory=list)

@@ -11,6 +11,7 @@ from lab.judges.counting import CHURN, COUNTING, FLAPPING, FLAPS, MEMORY, flaps_
 from lab.judges.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, failing_writes, page_needed_from
 from lab.judges.history import Rule
 from lab.judges.needed import needless
+from lab.judges.routing import misrouted, repeated_after_end
 from lab.timeline import Span
 from lab.writer import BLOCKED
 from raft_exporter.health.checks.leader import APPLY_STALLED
@@ -51,6 +52,7 @@ def violations(history, now):
     return [
         *_false_pages(history, now),
         *_needless_notifications(history, now),
+        *_wrong_deliveries(history),
         *_false_reports(history, now),
         *_wrong_blame(history),
         *_false_texts(history),
@@ -157,6 +159,16 @@ def _false_pages(history, now):
 def _needless_notifications(history, now):
     for rule, alert, why in needless(history, _away(history, now)):
         yield Violation(rule, alert.began, f"{alert.name} in {history.step_at(alert.began).name}, but {why}")
+
+
+def _wrong_deliveries(history):
+    for rule, find, what in (
+        (Rule.NOT_AFTER_THE_ALL_CLEAR, repeated_after_end, "after its resolved message"),
+        (Rule.OUR_RECEIVERS, misrouted, "although it belongs to another team"),
+    ):
+        for sent, alert in find(history.notifications):
+            text = f"in {history.step_at(sent.at).name}, {sent.receiver} gets {alert.name}, {what}"
+            yield Violation(rule, sent.at, text)
 
 
 def _false_reports(history, now):

@@ -330,7 +330,7 @@ class Cluster(RaftCluster):
             on_host=self.on_host(number),
             certificates=self.certificates,
         )
-        if self.variant.auto_unseal:
+        if self.variant.auto_unseal and self.kind.has_seal:
             self.transit = self.transit or Transit(self, server.binary())
             server.use_transit(self.transit.seal)
         return server

@@ -19,7 +19,7 @@ class Variant(Struct, frozen=True):
     * ``probe_tls``: the sidecars have the key of their server, for a Raft port with TLS.
     * ``prometheus``: with ``telemetry``, the servers also export their metrics for Prometheus.
     * ``scraped``: without ``telemetry``, Prometheus can scrape each secured server, even a standby.
-    * ``auto_unseal``: the servers have a transit seal.
+    * ``auto_unseal``: the servers have a transit seal, if their system has a seal.
     * ``getting_started``: the sidecars use the files of docs/getting-started.md instead of the example, and
       the servers choose their own ids.
     * ``restart_time``: the seconds that replace the five minutes in these files. 0 removes the key.
@@ -29,6 +29,8 @@ class Variant(Struct, frozen=True):
     * ``wal``: Vault keeps its log in raft-wal, as a current Consul does.
     * ``write_probe``: the sidecars have the write probe, and their token has its permission.
     * ``key_files``: the servers are Nomad 1.6, which keeps its encryption keys in files beside Raft.
+    * ``shared_monitoring``: two Prometheus servers send to two Alertmanagers, which other teams also use.
+    * ``clients_reconnect``: the writer opens a new connection for each write, as a command or a job does.
     """
 
     tls: bool = True
@@ -48,6 +50,8 @@ class Variant(Struct, frozen=True):
     wal: bool = False
     write_probe: bool = False
     key_files: bool = False
+    shared_monitoring: bool = False
+    clients_reconnect: bool = False
 
     @property
     def keeps_dead_servers(self):
@@ -106,11 +110,27 @@ VARIANTS = {
     "one-line": ONE_LINE,
     "one-line-token": replace(ONE_LINE, acl=True, token=True),
     "key-files": Variant(telemetry=False, getting_started=True, key_files=True),
+    "company": Variant(
+        telemetry=False,
+        getting_started=True,
+        voters=5,
+        auto_unseal=True,
+        shared_monitoring=True,
+        clients_reconnect=True,
+    ),
 }
 _UNSUPPORTED = {
     "vault": {"no-token", "probe.tls", "one-line", "key-files"},
     "openbao": {"no-token", "probe.tls", "one-line", "key-files"},
-    "rqlite": {"getting-started", "no-token", "no-telemetry", "transit", "one-line-token", "key-files"},
+    "rqlite": {
+        "getting-started",
+        "no-token",
+        "no-telemetry",
+        "transit",
+        "one-line-token",
+        "key-files",
+        "company",
+    },
     "consul": {"transit", "key-files"},
     "nomad": {"transit"},
 }

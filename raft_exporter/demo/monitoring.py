@@ -30,7 +30,8 @@ class Watch(Struct, frozen=True):
 
     ``targets`` has the HOST:PORT of each sidecar, by the name of its cluster. Targets under the name "" get
     no ``cluster`` label. ``interval`` is the scrape and evaluation interval, and ``alertmanager`` is the text
-    of Alertmanager's configuration.
+    of Alertmanager's configuration. ``mesh`` has the HOST:PORT at which this Alertmanager gossips, and then
+    those of its peers. Without them, it runs alone.
     """
 
     targets: Mapping[str, Sequence[str]]
@@ -38,6 +39,7 @@ class Watch(Struct, frozen=True):
     interval: str = "1s"
     alertmanager: str = _NO_NOTIFICATIONS
     series: str = "all"
+    mesh: Sequence[str] = ()
 
 
 class ActiveAlert(Struct, frozen=True):
@@ -56,12 +58,12 @@ class DemoMonitoring(ProcessGroup):
     """
 
     def __init__(self, home: Path, watch: Watch, wrap: Wrap = list, alertmanager_port: int = 0) -> None:
-        self._watch = watch
+        self.home, self._watch = home, watch
         port, free_port = free_ports(2)
         place, alert_place = f"{_HOST}:{port}", f"{_HOST}:{alertmanager_port or free_port}"
         self.url = f"http://{place}"
         self.alertmanager_url = f"http://{alert_place}"
-        self.alertmanager = _alertmanager(home, alert_place, watch.alertmanager, wrap)
+        self.alertmanager = _alertmanager(home, alert_place, watch, wrap)
         alerts_to = alert_place if self.alertmanager else None
         self.prometheus = _prometheus(home, place, prometheus_config(watch, alerts_to), wrap)
 
@@ -156,16 +158,17 @@ def _prometheus(home: Path, place: str, configuration: str, wrap: Wrap) -> Proce
     return Process("prometheus", wrap(command), home / "prometheus.log")
 
 
-def _alertmanager(home: Path, place: str, configuration: str, wrap: Wrap) -> Process | None:
+def _alertmanager(home: Path, place: str, watch: Watch, wrap: Wrap) -> Process | None:
     # Debian names the program prometheus-alertmanager.
     program = shutil.which("prometheus-alertmanager") or shutil.which("alertmanager")
     if program is None:
         return None
     config = home / "alertmanager.yml"
-    config.write_text(configuration)
+    config.write_text(watch.alertmanager)
+    own, *peers = watch.mesh or [""]  # an empty address turns clustering off
     command = [
         *(program, f"--config.file={config}", f"--storage.path={home / 'alertmanager'}"),
-        # An empty address turns clustering off.
-        *(f"--web.listen-address={place}", "--cluster.listen-address=", "--log.level=warn"),
+        *(f"--web.listen-address={place}", f"--cluster.listen-address={own}", "--log.level=warn"),
+        *(f"--cluster.peer={peer}" for peer in peers),
     ]
     return Process("alertmanager", wrap(command), home / "alertmanager.log")

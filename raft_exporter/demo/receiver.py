@@ -5,6 +5,7 @@ import socket
 import threading
 import time
 from collections.abc import Callable
+from datetime import datetime
 from types import TracebackType
 from typing import Final, Self
 
@@ -14,12 +15,14 @@ from msgspec import Struct
 _MAX_BODY: Final = 1 << 20
 
 
-class NotifiedAlert(Struct, frozen=True):
+class NotifiedAlert(Struct, frozen=True, rename="camel"):
     """An alert in a notification."""
 
     status: str
     labels: dict[str, str]
     annotations: dict[str, str]
+    starts_at: datetime | None = None
+    ends_at: datetime | None = None
 
     @property
     def name(self) -> str:

@@ -1,5 +1,7 @@
 """The receiver records notifications of Alertmanager and rejects other requests."""
 
+from datetime import UTC, datetime
+
 import requests
 
 from raft_exporter.demo.receiver import NotifiedAlert, Receiver
@@ -34,7 +36,8 @@ def test_notifications_are_recorded():
     (kept,) = receiver.notifications
     assert (kept.receiver, kept.status, kept.group_key) == ("ticket", "firing", BODY["groupKey"])
     labels = {"alertname": "RaftPeerOffline", "peer": "n2"}
-    assert kept.alerts == (NotifiedAlert("firing", labels, {"summary": "A member is offline."}),)
+    times = datetime(2026, 11, 27, 20, tzinfo=UTC), datetime(1, 1, 1, tzinfo=UTC)
+    assert kept.alerts == (NotifiedAlert("firing", labels, {"summary": "A member is offline."}, *times),)
     assert kept.alerts[0].name == "RaftPeerOffline"
     assert kept.at > 0
 

@@ -14,7 +14,8 @@ from typing import NamedTuple
 import requests
 import yaml
 
-from lab.alertmanager_example import CONFIG, SETTINGS
+from lab.alertmanager_example import SETTINGS
+from lab.company import RECEIVERS, AlertingPair, pasted
 from lab.judges.claims import contradictions, denies_writes
 from lab.judges.history import Alert, Message, Poll
 from lab.judges.received import heard_in
@@ -65,13 +66,7 @@ class Monitor:
         with ExitStack() as stack:
             rules = [*self._cluster.exporter, "rules", "--to", str(home / "rules")]
             subprocess.run(rules, check=True, stdout=subprocess.DEVNULL)
-            routes = CONFIG
-            if self._without_inhibition:
-                routes = home / "without-inhibition.yml"
-                routes.write_text(yaml.safe_dump(SETTINGS | {"inhibit_rules": []}))
-            self._programs = Alerting(
-                home, {}, routes=routes, wrap=lambda command: [*ENDS_WITH_PARENT, *command]
-            )
+            self._programs = self._new_programs()
             self._write_job(self._cluster.servers)
             # Otherwise, Prometheus gets its targets only at the next refresh.
             require("a sidecar knows the members", self._has_targets)
@@ -84,6 +79,8 @@ class Monitor:
                 stack.callback(thread.join)
             stack.callback(self._stopped.set)
             self.until_scraped()
+            replicas = self._programs.replicas
+            require("one mesh", lambda: all(each.mesh_size() == len(replicas) for each in replicas))
             require("the Raft log of each server grows", lambda: self.logs.has_seen(self._cluster.servers))
             self._stack = stack.pop_all()
         return self
@@ -91,15 +88,24 @@ class Monitor:
     def __exit__(self, *_):
         self._stack.close()
 
+    def _new_programs(self):
+        home, is_shared = self._cluster.home, self._cluster.variant.shared_monitoring
+        settings = SETTINGS | {"inhibit_rules": []} if self._without_inhibition else SETTINGS
+        routes = home / "routes.yml"
+        routes.write_text(yaml.safe_dump(pasted(settings) if is_shared else settings))
+        options = {"routes": routes, "wrap": lambda command: [*ENDS_WITH_PARENT, *command]}
+        return AlertingPair(home, **options) if is_shared else Alerting(home, {}, **options)
+
     def until_scraped(self):
-        """Wait until Prometheus scrapes the sidecars of all members."""
+        """Wait until each Prometheus scrapes the sidecars of all members."""
         wanted = {self._cluster.sidecars[each.id].url for each in self._cluster.servers}
 
-        def scraped():
-            urls = (each["scrapeUrl"] for each in self._programs.targets() if each["health"] == "up")
+        def scraped(replica):
+            urls = (each["scrapeUrl"] for each in replica.targets() if each["health"] == "up")
             return {url.partition("/metrics")[0] for url in urls}
 
-        require("Prometheus scrapes all sidecars", lambda: wanted <= scraped())
+        for replica in self._programs.replicas:
+            require("Prometheus scrapes all sidecars", lambda replica=replica: wanted <= scraped(replica))
 
     def keep_a_seed(self, members):
         """Edit the /sd job only if it names none of these servers. Seeds that are gone stay until then."""
@@ -172,7 +178,8 @@ class Monitor:
 
     def _reload(self, seeds, targets=()):
         self._write_job(seeds, targets)
-        os.kill(self._programs.prometheus.pid, signal.SIGHUP)
+        for replica in self._programs.replicas:
+            os.kill(replica.prometheus.pid, signal.SIGHUP)
 
     def _write_job(self, seeds, targets=()):
         self._seeds = list(seeds)
@@ -185,9 +192,14 @@ class Monitor:
         job["scrape_interval"] = f"{self._history.scrape_interval}s"
         job["static_configs"] = [{"targets": list(targets)}]
         config["rule_files"] = [f"{home}/rules/*.yml"]
-        alertmanager = self._programs.alertmanager_url.removeprefix("http://")
-        config["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": [alertmanager]}]}]}
-        (home / "prometheus.yml").write_text(yaml.safe_dump(config))
+        replicas = self._programs.replicas
+        alertmanagers = [each.alertmanager_url.removeprefix("http://") for each in replicas]
+        config["alerting"] = {"alertmanagers": [{"static_configs": [{"targets": alertmanagers}]}]}
+        for number, replica in enumerate(replicas):
+            if len(replicas) > 1:  # the label also gives each Prometheus its own moments for the scrapes
+                config.setdefault("global", {})["external_labels"] = {"replica": str(number)}
+                config["alerting"]["alert_relabel_configs"] = [{"action": "labeldrop", "regex": "replica"}]
+            (replica.home / "prometheus.yml").write_text(yaml.safe_dump(config))
 
     def _repeat(self, read):
         while not self._stopped.wait(_INTERVAL):
@@ -219,6 +231,10 @@ class Monitor:
     def _read_notifications(self):
         for notification in self._programs.notifications[self._read :]:
             self._read += 1
+            self._history.notifications.append(notification)
+            if notification.receiver in RECEIVERS:
+                self._timeline.say(f"  {notification.receiver} receives {notification.alerts[0].name}")
+                continue
             if notification.status == "firing":
                 name = notification.alerts[0].name
                 self._history.messages.append(Message(notification.at, notification.receiver, name))

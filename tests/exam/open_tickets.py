@@ -11,6 +11,7 @@ from tests.exam.examination import recorded
 
 _WATCHED_FOR = 70.0
 """Seconds after the work. A ticket that loses its reason keeps firing for a minute."""
+_JOB_WAITS = "60s"
 
 
 @contextmanager
@@ -31,15 +32,18 @@ def _with_ticket(exam, what, server):
 
 
 @contextmanager
-def _with_dead_voter(exam):
-    """Power off a follower, and yield it when it has its ticket. Until the end, no step waits for it."""
+def _with_dead_voter(exam, end=None):
+    """Power off a follower, and yield it when it has its ticket. Until the end, no step waits for it.
+
+    ``end`` is another way to end its server.
+    """
     cluster, dead = exam.cluster, exam.follower()
     with exam.away(dead):
-        cluster.power_off(dead)
+        (end or cluster.power_off)(dead)
         exam.drop(dead)
         cluster.bystanders.append(dead)
         try:
-            with _with_ticket(exam, f"power off {dead.name}", dead):
+            with _with_ticket(exam, f"{dead.name} stays down", dead):
                 yield dead
         finally:
             cluster.bystanders.remove(dead)
@@ -75,3 +79,20 @@ def removed_voter_stays_dead(exam):
         server = exam.follower()
         exam.say(f"restart the sidecar of {server.name} without its store")
         cluster.replace_sidecar(server)
+
+
+def bad_patch(exam):
+    """The first patched server does not start, and the autopilot removes it. The job must get no more yes."""
+    cluster = exam.cluster
+
+    def patch(server):
+        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+
+    with _with_dead_voter(exam, patch) as dead:
+        require("its removal", lambda: dead.host not in cluster.leader().members())
+        hosts = [each.host for each in cluster.servers]
+        answer = exam.command(exam.follower(), "safe-to-restart", "--next", "--wait", _JOB_WAITS, *hosts)
+        if answer.returncode == 0:
+            exam.complain(f"{dead.name} has not returned from its patch, but the next server gets a yes")
+        elif dead.host not in (reasons := answer.stdout + answer.stderr) and dead.name not in reasons:
+            exam.complain(f"the refusal does not name {dead.name}: {reasons}")

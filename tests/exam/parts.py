@@ -21,8 +21,13 @@ _ON_EACH_SYSTEM = (
     "refresh-beside-dead-voter",
     "removed-voter-stays-dead",
     "revoked-token",
+    "bad-patch",
+    "all-certificates-expire",
 )
-"""Each autopilot treats a dead voter in its own way, and each system shows other things without a token."""
+"""Each autopilot treats a dead voter in its own way, and each system shows other things without a token.
+
+Only some systems use the certificate of their API for Raft too.
+"""
 _OTHER_SOURCES = {
     "no-token": ("follower-killed", "leader-frozen"),
     "probe.tls": ("follower-frozen", "leader-disk-hangs"),
@@ -64,6 +69,12 @@ NIGHTLY = [
     _short("vault", "new-pod"),
     _short("vault", "leaders-pause"),
     _short("openbao", "leaders-reboot", "measured-power-failure", write_probe=True),
+    Case(
+        "vault",
+        "company",
+        shapes.Shape(voters=5, cleanup=True, write_probe=True),
+        ("all-certificates-expire", "bad-patch"),
+    ),
 ]
 ALONE = [_short("nomad", "host-loses-packets")]
 """Beside other clusters, the busy CPU makes answers late without a fault."""

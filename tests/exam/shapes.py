@@ -52,7 +52,7 @@ def allowing(system, variant, names, **given):
     kind = SYSTEMS[system]
     choices = {
         "oldest": (False, True) if system in OLDEST else (False,),
-        "voters": _VOTERS,
+        "voters": _VOTERS if VARIANTS[variant].three_voters else (VARIANTS[variant].voters,),
         "non_voters": (0, 1) if kind.has_non_voters else (0,),
         "cleanup": (False, True) if kind.cleanup_settings else (False,),
         "wal": (False, True) if system == "vault" else (False,),
