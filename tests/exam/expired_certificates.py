@@ -5,34 +5,45 @@ import time
 from datetime import timedelta
 
 from lab.waiting import require
+from tests.exam import unannounced
 from tests.exam.measured_writes import pages_since
 from tests.exam.outages import outage
 from tests.exam.write_states import Watch
 
 _LEFT = timedelta(seconds=40)
 """A sidecar sees a new certificate within 30 s."""
-_LASTS = 60.0
+_LASTS = 40.0
 _NOTICED = 10.0
 
 
 def all_expire(exam):
     """The page, the status and the report show an outage. The reload that the page advises ends it."""
+    _expire(exam, "RaftLeaderUnresponsive")
+
+
+def all_expire_and_sidecars_restart(exam):
+    """The sidecars lose their open connections, so that none of them can ask who leads."""
+    _expire(exam, "RaftLeaderUnresponsive", "RaftWritesUnknown", then=unannounced.restart_sidecars)
+
+
+def _expire(exam, *alerts, then=lambda _: None):
     cluster, watch = exam.cluster, Watch(exam)
     with outage(exam, "all certificates expire", "expired certificate.*reload", *cluster.servers) as named:
         for server in cluster.servers:
             cluster.certificates.expire(server.host, _LEFT)
             server.reload()
-        expiry = time.time() + _LEFT.total_seconds()
         time.sleep(_LEFT.total_seconds())
         cluster.certificates.renew()  # as a renewal job that does not reload the servers
+        then(exam)
+        noticed = time.time() + _NOTICED
         named()
         require("a page", lambda: pages_since(exam, watch.began))
-        time.sleep(max(expiry + _LASTS - time.time(), 0))
-        watch.expect("no new client can write", lambda each: each.writes is False, expiry + _NOTICED)
+        time.sleep(max(noticed + _LASTS - time.time(), 0))
+        watch.expect("no new client can write", lambda each: each.writes is False, noticed)
         for page in pages_since(exam, watch.began):
             if re.search("Writes (still )?work", f"{page.summary} {page.description}"):
                 exam.complain(f"no new client can write, but the page says: {page.summary}")
         exam.say("reload all servers")
         for server in cluster.servers:
             server.reload()
-    watch.expect_pages("RaftLeaderUnresponsive")
+    watch.expect_pages(*alerts)

@@ -212,6 +212,9 @@ STEPS = {
     "proxy-answers": Kind(outages.proxy_answers, needs="token keeps_dead_servers"),
     "certificate-expires": Kind(outages.certificate_expires),
     "all-certificates-expire": Kind(expired_certificates.all_expire, stops=0, needs="clients_reconnect"),
+    "expiry-and-new-sidecars": Kind(
+        expired_certificates.all_expire_and_sidecars_restart, stops=0, needs="clients_reconnect"
+    ),
     "gossip-blocked": Kind(outages.block_gossip, needs="token gossip_port"),
     "never-promoted": Kind(outages.never_promoted, stops=0, needs="token no_promotions"),
     "voters-leave": Kind(outages.voters_leave, stops=0, shrinks=True, needs="token"),

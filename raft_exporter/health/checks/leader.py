@@ -300,6 +300,14 @@ _REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     for sign, cause in (causes.BY_SIGN | causes.OF_API_CERTIFICATE).items()
     if MEANINGS[sign].refuses_clients
 }
+MOST_EXPIRED: Final = Cause(
+    "most_expired",
+    "Renew the certificates of all servers, and reload each server with SIGHUP. If the files are already "
+    "new, the reload is enough. Restart no server before that.",
+    "New clients can't connect: most servers have an expired certificate.",
+    effect=WriteEffect.BLOCKED,
+    restart_helps=False,
+)
 
 
 def _leader_unresponsive(inputs: CheckInput) -> Iterator[Finding]:
@@ -313,6 +321,7 @@ def _leader_unresponsive(inputs: CheckInput) -> Iterator[Finding]:
         if peer == inputs.leader.id
     )
     findings = (
+        _most_expired(inputs),
         connections.unreachable_leader(inputs),
         gossip,
         _refuses_clients(inputs),
@@ -364,6 +373,14 @@ def is_no_failover(inputs: CheckInput, since: float | None) -> bool:
     """
     free_since = max(inputs.state.node.leader_since, inputs.other_outage_at)
     return since is not None and inputs.now - since >= FAILOVER and inputs.now - free_since >= _TAKES_OVER
+
+
+def _most_expired(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield the leader if most servers present an expired certificate, even if its own one is valid."""
+    expired, leader = inputs.trends.expired, inputs.voter_input.any_leader or ""
+    if expired.since is not None and leader in inputs.state.members:
+        detail = f"These are {inputs.state.names_of(expired.voters)}."
+        yield Finding(peer=leader, since=expired.since, cause=MOST_EXPIRED, detail=detail)
 
 
 def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:
@@ -421,6 +438,8 @@ def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
     Which evidence that is depends on the cause of the earlier ``finding``.
     """
     node = inputs.state.node
+    if finding.cause is MOST_EXPIRED:
+        return not inputs.trends.expired.may_last
     if finding.cause in OF_PROBES:
         return inputs.writes.probes.work or not inputs.writes.probes.is_on
     if finding.cause is _NO_COMMITS:
@@ -464,6 +483,7 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
         _NO_COMMITS,
         *OF_PROBES,
         *_REFUSES_CLIENTS.values(),
+        MOST_EXPIRED,
     ),
     detection=CheckDetection(
         one_sidecar=True,

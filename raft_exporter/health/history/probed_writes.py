@@ -94,12 +94,16 @@ class VoterProbe(NamedTuple):
     leads: bool
     is_out: bool
     """The voter's server is sealed or isolated, or its API does not answer. That explains a failed probe."""
+    refuses_clients: bool
+    """New connections to the voter's server fail, so the probe works only over its open connection."""
 
     @classmethod
-    def of(cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool) -> VoterProbe:
+    def of(
+        cls, state: WriteProbeState, at: float, *, leads: bool, is_out: bool, refuses_clients: bool = False
+    ) -> VoterProbe:
         """Return the probe that had this state at the time ``at``."""
         worked_at = None if state.worked is None else at - state.worked
-        return cls(state, at - state.lasted, worked_at, leads, is_out)
+        return cls(state, at - state.lasted, worked_at, leads, is_out, refuses_clients)
 
     @property
     def has_worked_twice(self) -> bool:
@@ -167,9 +171,10 @@ def _proven_at(working: Sequence[VoterProbe], voters: int) -> float:
     """Return the value of ``ProbedWrites.proven_at``.
 
     Sidecars without a probe count against it. For example, the leader's own probe works even if no other
-    server can forward a write.
+    server can forward a write. So do the servers that a new client can't reach.
     """
-    times = (probe.worked_at for probe in working if probe.worked_at and probe.has_worked_twice)
+    usable = (probe for probe in working if not probe.refuses_clients)
+    times = (probe.worked_at for probe in usable if probe.worked_at and probe.has_worked_twice)
     newest_first = sorted(times, reverse=True)[majority(voters) - 1 :]
     return newest_first[0] if newest_first else NEVER
 

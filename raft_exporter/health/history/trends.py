@@ -11,6 +11,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import ProbeKind, Role, Sign, Timer, WriteProbeState
 from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
+from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.history.bad_time import BadTime
@@ -18,6 +19,7 @@ from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.history.disk_space import DiskHistory
 from raft_exporter.health.history.elections import Elections
 from raft_exporter.health.history.entry_rate import EntryRate
+from raft_exporter.health.history.expired_certificates import ExpiredCertificates
 from raft_exporter.health.history.interruptions import Interruptions
 from raft_exporter.health.history.log_lag import TRAILING_LOGS, LogHistory, LogPositions
 from raft_exporter.health.history.outages import Outage
@@ -33,6 +35,7 @@ from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.certificates import CertificateHistory
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.signs import MEANINGS
 
 CHURN: Final = 900.0
 """The window, in seconds, in which leader changes are counted."""
@@ -45,6 +48,8 @@ _DROPPING: Final = 60.0
 
 _RECENT: Final = 600.0
 """Seconds for which a single error of the database counts as a problem."""
+
+_REFUSE_CLIENTS: Final = tuple(sign for sign, meaning in MEANINGS.items() if meaning.refuses_clients)
 
 
 class Growth:
@@ -111,6 +116,7 @@ class Trends:
         None if there is no difference that matters.
         """
         self._certificates = CertificateHistory()
+        self.expired = ExpiredCertificates()
 
     @property
     def usual_commit(self) -> float | None:
@@ -166,6 +172,7 @@ class Trends:
             self.certificate_change = self._certificates.change(
                 sidecar.api_certificate, has_leader=has_leader
             )
+        self._update_expired(state, sidecar, now)
         leader = leadership(state, now)
         unserved_since = _unserved_since(state, leader, now)
         starts = unserved_since, writes.probes.interrupted_since
@@ -188,6 +195,15 @@ class Trends:
         )
         if self.steps.is_due(now):
             self._update_steps(state, leader.id, now)
+
+    def _update_expired(self, state: ClusterState, sidecar: SidecarStatus, now: float) -> None:
+        reports, voters, own = _reports_of_voters(state, now), len(state.members.voters), state.own
+        expired = [peer for peer, each in reports.items() if (peer, Sign.EXPIRED) in each.assessment.signs]
+        silent = voters - len(reports)
+        if own is not None and own.is_voter:
+            silent -= 1
+            expired += [own.server.id] if Sign.EXPIRED in {sidecar.api_sign, own.probe_sign} else []
+        self.expired.update(expired, silent, voters, sidecar, now)
 
     def _update_proofs(self, state: ClusterState, sidecar: SidecarStatus, now: float) -> None:
         own, status = state.own, state.recent_status(now)
@@ -280,31 +296,46 @@ class Trends:
         self.entries.update(self.log.last_index, now, writes_struggle=writes_are_slow or probes.fail)
 
 
-def probed_writes(state: ClusterState, own: WriteProbeState | None, now: float) -> ProbedWrites:
+def probed_writes(
+    state: ClusterState, own: WriteProbeState | None, now: float, api_sign: Sign | None = None
+) -> ProbedWrites:
     """Return what the write probes of all voters' sidecars show.
 
-    ``own`` is the state of this sidecar's probe, or None if it is off.
+    ``own`` is the state of this sidecar's probe, or None if it is off. ``api_sign`` is the fault of its
+    server's API, if there is one.
     """
     if state.was_removed or state.identities.is_outsider:
         return ProbedWrites()
     voters = [voter.server.id for voter in state.members.voters]
-    reports = {
-        peer: received
-        for peer, received in state.reports.latest().items()
-        if peer in voters and now - received.at < state.thresholds.gone_after
-    }
+    reports = _reports_of_voters(state, now)
     probes: list[VoterProbe | None] = []
     if state.node.id in voters:
         leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
-        probes.append(VoterProbe.of(own, now, leads=leads, is_out=is_out) if own else None)
-    for received in reports.values():
+        refuses = api_sign in _REFUSE_CLIENTS
+        probes.append(own and VoterProbe.of(own, now, leads=leads, is_out=is_out, refuses_clients=refuses))
+    for peer, received in reports.items():
         report, probe = received.report, received.assessment.write_probe
         leads, is_out = report.leads, report.api_down or report.sealed or report.isolated
-        probes.append(VoterProbe.of(probe, received.at, leads=leads, is_out=is_out) if probe else None)
+        refuses = any((peer, sign) in received.assessment.signs for sign in _REFUSE_CLIENTS)
+        probes.append(
+            probe and VoterProbe.of(probe, received.at, leads=leads, is_out=is_out, refuses_clients=refuses)
+        )
     leader = leadership(state, now)
     is_named = leader.exists or any(received.leader for received in reports.values())
     is_missed = leader.exists is False or any(each.assessment.leaderless for each in reports.values())
     return counted(probes, len(voters), is_leaderless=is_missed and not is_named)
+
+
+def _reports_of_voters(state: ClusterState, now: float) -> dict[str, ReceivedReport]:
+    """Return the recent reports of the other voters. A node outside the cluster ignores them."""
+    if state.was_removed or state.identities.is_outsider:
+        return {}
+    voters = {voter.server.id for voter in state.members.voters}
+    return {
+        peer: received
+        for peer, received in state.reports.latest().items()
+        if peer in voters and now - received.at < state.thresholds.gone_after
+    }
 
 
 def _unserved_since(state: ClusterState, leader: Leadership, now: float) -> float | None:

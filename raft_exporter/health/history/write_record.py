@@ -60,7 +60,8 @@ class WriteRecord:
     @property
     def is_measuring(self) -> bool:
         """Whether ``blocked_seconds`` is up to date: a probe can tell, or the time counts as blocked."""
-        return self.latest.probes.can_tell or self._counted_until == self.latest.at > NEVER
+        probes = self.latest.probes
+        return probes.can_tell or (probes.is_on and self._counted_until == self.latest.at > NEVER)
 
     def restore(self, inferred: Iterable[WritePeriod], measured: Iterable[WritePeriod] = ()) -> None:
         """Add the stored periods from before the start of this sidecar."""

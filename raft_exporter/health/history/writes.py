@@ -19,6 +19,8 @@ RECENT_COMMIT: Final = 15.0
 """Seconds for which a commit shows that writes work. Some sources report commits only every 10 s."""
 _REPORTED_WITHIN: Final = 20.0
 """Seconds by which the sign of a commit can be late. The metrics that need no token can be that old."""
+_RELOAD_NOTICED: Final = 5.0
+"""Seconds until all sidecars know that a server has loaded a valid certificate."""
 
 
 class WriteState(StrEnum):
@@ -72,6 +74,8 @@ class Inference(Struct, frozen=True, kw_only=True):
     """Whether the sidecars would miss a leader that hangs: its sidecar is gone, or the token is rejected."""
     committed_at: float = NEVER
     """The last sign of a commit that this sidecar's node has given."""
+    expired_since: float | None = None
+    """Since when most servers present an expired certificate, so that no new client can write."""
 
     def has_recent_commit(self, now: float) -> bool:
         """Return whether this sidecar's node has just shown a commit."""
@@ -102,6 +106,8 @@ class Writes(Struct, frozen=True, kw_only=True):
         ``has_just_failed`` is whether the probes have lately measured an outage. Slow successes then prove no
         repair. For example, if writes take about 5 s, a few of them are in time now and then.
         """
+        if inference.expired_since is not None:
+            return cls._without_new_clients(at, probes, inference, inference.expired_since)
         may_fail_again = has_just_failed and probes.lack_quick_write
         if probes.work and probes.proven_at > inference.claimed_at + SLOW_AFTER and not may_fail_again:
             state = WriteState.SLOW if probes.are_slow else WriteState.GOOD
@@ -126,9 +132,30 @@ class Writes(Struct, frozen=True, kw_only=True):
             )
         return cls(at=at, state=state, probes=probes, inference=inference)
 
+    @classmethod
+    def _without_new_clients(
+        cls, at: float, probes: ProbedWrites, inference: Inference, since: float
+    ) -> Writes:
+        """Return the entry while new connections to most servers fail.
+
+        The failed tests of new connections are the measurement. A probe that works over its open connection
+        shows nothing about a new client.
+        """
+        if not probes.fail:
+            probes = ProbedWrites(
+                is_on=probes.is_on, can_tell=probes.can_tell, failing_since=since, interrupted_since=since
+            )
+        inference = replace(
+            inference,
+            work=False if inference.work is False else None,
+            has_proof_of_work=False,
+            blocked_until=at - _RELOAD_NOTICED,
+        )
+        return cls(at=at, state=WriteState.BLOCKED, probes=probes, inference=inference)
+
     @property
     def work(self) -> bool | None:
-        """Whether clients can write through most servers, even if slowly. None if that is unknown."""
+        """Whether new clients can write through most servers, even if slowly. None if that is unknown."""
         return None if self.state is WriteState.UNKNOWN else self.state is not WriteState.BLOCKED
 
     @property

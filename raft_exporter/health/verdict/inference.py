@@ -51,12 +51,13 @@ def infer(
     has_leader: bool | None,
     alone: bool,
     refutes_lost_quorum: bool = False,
+    expired_since: float | None = None,
 ) -> Inference:
     """Return what all evidence except the write probes says about writes.
 
     ``findings`` are what this sidecar sees by itself. The other arguments are the fields of the verdict with
     those names, except that ``problems`` includes the pending ones. ``refutes_lost_quorum`` is the answer of
-    ``quorum_proof.py``.
+    ``quorum_proof.py``, and ``expired_since`` that of ``history/expired_certificates.py``.
     """
     now, limits = vote.now, state.thresholds
     is_led = has_leader and not (_is_back_as_follower(state, vote) or _may_not_be_active(vote, voters))
@@ -86,6 +87,7 @@ def infer(
         refutes_lost_quorum=refutes_lost_quorum,
         is_blind=_is_blind(state, vote) or _is_leader_unwatched(vote),
         committed_at=_committed_at(state),
+        expired_since=expired_since,
     )
 
 

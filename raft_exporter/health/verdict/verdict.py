@@ -189,6 +189,7 @@ def judge(
         has_leader=has_leader,
         alone=alone,
         refutes_lost_quorum=is_refuted,
+        expired_since=trends.expired.since,
     )
     return Verdict(
         leader=leader,

@@ -20,6 +20,8 @@ INTERVAL: Final = 30.0
 """Seconds between two tests."""
 RETRY: Final = 5.0
 """Seconds between two tests after a failure."""
+EXPIRED_RETRY: Final = 1.0
+"""The same while the certificate has expired. That can be an outage, whose end the test must date."""
 _PATIENCE: Final = 5.0
 
 
@@ -36,7 +38,10 @@ class NewConnections:
         self.chain = b""
         """The last verified chain. It stays while connections fail, because its CAs still expire."""
         self.sign: Sign | None = None
-        """Why new connections fail. It changes only after two tests in a row with the same result."""
+        """Why new connections fail. It changes only after two tests in a row with the same result.
+
+        One test is enough for the expiry of a certificate and for its renewal, because load causes neither.
+        """
         self._last_sign: Sign | None = None
 
     async def test(self, context: ssl.SSLContext | None) -> float:
@@ -51,10 +56,14 @@ class NewConnections:
         except OSError as error:
             sign = sign_of(error)
             self._forget_certificate(sign)
-        if sign == self._last_sign:
+        is_renewed = sign is None and self.sign is Sign.EXPIRED
+        if sign in {self._last_sign, Sign.EXPIRED} or is_renewed:
             self.sign = sign
         self._last_sign = sign
-        return RETRY if sign or self.sign else INTERVAL
+        if sign is Sign.EXPIRED:
+            return EXPIRED_RETRY
+        left = self.certificate.unix_end - time.time() if self.certificate else INTERVAL
+        return RETRY if sign or self.sign else min(INTERVAL, left)
 
     def reset(self, why: Sign | None) -> None:
         """Forget the results of the tests. Call this while the polls can't connect to the API either."""

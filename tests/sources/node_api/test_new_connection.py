@@ -13,6 +13,7 @@ from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.sources.http import open_session
 from raft_exporter.sources.node_api import new_connection as reader
 from raft_exporter.sources.node_api.source import ApiTiming
+from raft_exporter.sources.tls import tls_context
 from tests.sources.fake_tls import certificate, client_config, server_context
 from tests.sources.node_api.bodies import rqlite_status
 from tests.sources.node_api.fake import PATIENCE, Node, returns, served
@@ -91,6 +92,20 @@ async def test_a_bad_certificate_has_the_same_sign_in_a_poll_and_beside_an_old_c
         await until(lambda: source.sign is sign)
     async with watched(context, client_config(tmp_path)) as (source, _):
         assert (source.failure, source.sign) == ("tls", sign)
+
+
+async def test_the_next_test_is_due_when_the_certificate_expires(tmp_path):
+    async with watched(server_context(certificate(days=20 / DAY)), client_config(tmp_path)) as (source, _):
+        assert 0 < await source.new_connections.test(source._context) <= 20
+
+
+async def test_one_test_shows_the_expiry_and_one_the_renewal(tmp_path):
+    context, node = server_context(certificate(days=-1)), Node({})
+    async with served(node, tls=context) as url:
+        connections, client = reader.NewConnections(url, None), tls_context(client_config(tmp_path))
+        assert (await connections.test(client), connections.sign) == (reader.EXPIRED_RETRY, Sign.EXPIRED)
+        certificate(days=90).configure_cert(context)
+        assert (await connections.test(client), connections.sign) == (reader.INTERVAL, None)
 
 
 async def test_a_server_that_accepts_no_connection_needs_two_tests_in_each_direction(monkeypatch):
