@@ -86,7 +86,12 @@ def bad_patch(exam):
     cluster = exam.cluster
 
     def patch(server):
-        exam.stop(server, allowed=exam.is_safe(server, exam.longest_wait))
+        """The maintenance also raises an alert with the severity info."""
+        wait, mute = exam.longest_wait, exam.history.restart_time
+        options = "--wait", f"{wait:g}s", "--for", f"{mute:g}s", "--author", "examination"
+        allowed = exam.asks(server, "maintenance", "start", *options, seconds=wait)
+        exam.history.maintenances.append(Span(server.name, time.time(), time.time() + mute))
+        exam.stop(server, allowed=allowed)
 
     with _with_dead_voter(exam, patch) as dead:
         require("its removal", lambda: dead.host not in cluster.leader().members())

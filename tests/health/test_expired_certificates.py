@@ -1,4 +1,4 @@
-"""Certificates expire while the open connections work. "Writes work" must mean that a new client can write."""
+"""Certificates expire while the open connections work. "Writes work" means that a new client can write."""
 
 import pytest
 
