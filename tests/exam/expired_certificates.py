@@ -5,7 +5,6 @@ import time
 from datetime import timedelta
 
 from lab.waiting import require
-from tests.exam import unannounced
 from tests.exam.measured_writes import pages_since
 from tests.exam.outages import outage
 from tests.exam.write_states import Watch
@@ -18,23 +17,40 @@ _NOTICED = 10.0
 
 def all_expire(exam):
     """The page, the status and the report show an outage. The reload that the page advises ends it."""
-    _expire(exam, "RaftLeaderUnresponsive")
+
+    def expire():
+        _load(exam.cluster, _LEFT)
+        time.sleep(_LEFT.total_seconds())
+
+    _examine(exam, expire, "RaftLeaderUnresponsive")
 
 
 def all_expire_and_sidecars_restart(exam):
-    """The sidecars lose their open connections, so that none of them can ask who leads."""
-    _expire(exam, "RaftLeaderUnresponsive", "RaftWritesUnknown", then=unannounced.restart_sidecars)
+    """The sidecars have no open connections, so that none of them can ask who leads."""
+    sidecars = [exam.cluster.sidecars[each.id] for each in exam.cluster.servers]
+
+    def expire():
+        for sidecar in sidecars:
+            sidecar.kill()
+        _load(exam.cluster, -_LEFT)
+        for sidecar in sidecars:
+            sidecar.start()
+        require("the new sidecars answer", lambda: all(map(exam.health, exam.cluster.servers)))
+
+    _examine(exam, expire, "RaftWritesUnknown")
 
 
-def _expire(exam, *alerts, then=lambda _: None):
+def _load(cluster, left):
+    for server in cluster.servers:
+        cluster.certificates.expire(server.host, left)
+        server.reload()
+
+
+def _examine(exam, expire, alert):
     cluster, watch = exam.cluster, Watch(exam)
     with outage(exam, "all certificates expire", "expired certificate.*reload", *cluster.servers) as named:
-        for server in cluster.servers:
-            cluster.certificates.expire(server.host, _LEFT)
-            server.reload()
-        time.sleep(_LEFT.total_seconds())
+        expire()
         cluster.certificates.renew()  # as a renewal job that does not reload the servers
-        then(exam)
         noticed = time.time() + _NOTICED
         named()
         require("a page", lambda: pages_since(exam, watch.began))
@@ -46,4 +62,4 @@ def _expire(exam, *alerts, then=lambda _: None):
         exam.say("reload all servers")
         for server in cluster.servers:
             server.reload()
-    watch.expect_pages(*alerts)
+    watch.expect_pages(alert)
