@@ -9,7 +9,7 @@ from tests.cluster.story import probe
 from tests.health.probing import alerts, only_sidecar, running
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
-OUTAGE = "Writes are blocked. New clients can't connect: most servers have an expired certificate."
+OUTAGE = "Writes are blocked. Most servers have an expired certificate."
 EXPIRED = Certificate(-90 * 86_400.0, -1.0)
 EXPIRED_CA = (CertificateFile("node.api.tls.ca_file", "/etc/ca.pem", EXPIRED),)
 

@@ -304,7 +304,7 @@ MOST_EXPIRED: Final = Cause(
     "most_expired",
     "Renew the certificates of all servers, and reload each server with SIGHUP. If the files are already "
     "new, the reload is enough. Restart no server before that.",
-    "New clients can't connect: most servers have an expired certificate.",
+    "Most servers have an expired certificate.",
     effect=WriteEffect.BLOCKED,
     restart_helps=False,
 )
@@ -321,7 +321,7 @@ def _leader_unresponsive(inputs: CheckInput) -> Iterator[Finding]:
         if peer == inputs.leader.id
     )
     findings = (
-        _most_expired(inputs),
+        _leads_most_expired(inputs),
         connections.unreachable_leader(inputs),
         gossip,
         _refuses_clients(inputs),
@@ -375,12 +375,18 @@ def is_no_failover(inputs: CheckInput, since: float | None) -> bool:
     return since is not None and inputs.now - since >= FAILOVER and inputs.now - free_since >= _TAKES_OVER
 
 
-def _most_expired(inputs: CheckInput) -> Iterator[Finding]:
+def _leads_most_expired(inputs: CheckInput) -> Iterator[Finding]:
     """Yield the leader if most servers present an expired certificate, even if its own one is valid."""
     expired, leader = inputs.trends.expired, inputs.voter_input.any_leader or ""
     if expired.since is not None and leader in inputs.state.members:
-        detail = f"These are {inputs.state.names_of(expired.voters)}."
-        yield Finding(peer=leader, since=expired.since, cause=MOST_EXPIRED, detail=detail)
+        yield most_expired(inputs)._replace(peer=leader)
+
+
+def most_expired(inputs: CheckInput) -> Finding:
+    """Return the finding about the voters that present an expired certificate."""
+    expired = inputs.trends.expired
+    detail = f"New clients can't connect to {inputs.state.names_of(expired.voters)}."
+    return Finding(since=expired.since, cause=MOST_EXPIRED, detail=detail)
 
 
 def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:
