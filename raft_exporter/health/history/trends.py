@@ -312,13 +312,17 @@ def probed_writes(
     if state.node.id in voters:
         leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
         refuses = api_sign in _REFUSE_CLIENTS
-        probes.append(own and VoterProbe.of(own, now, leads=leads, is_out=is_out, refuses_clients=refuses))
+        probes.append(
+            VoterProbe.of(own, now, leads=leads, is_out=is_out, refuses_clients=refuses) if own else None
+        )
     for peer, received in reports.items():
         report, probe = received.report, received.assessment.write_probe
         leads, is_out = report.leads, report.api_down or report.sealed or report.isolated
         refuses = any((peer, sign) in received.assessment.signs for sign in _REFUSE_CLIENTS)
         probes.append(
-            probe and VoterProbe.of(probe, received.at, leads=leads, is_out=is_out, refuses_clients=refuses)
+            VoterProbe.of(probe, received.at, leads=leads, is_out=is_out, refuses_clients=refuses)
+            if probe
+            else None
         )
     leader = leadership(state, now)
     is_named = leader.exists or any(received.leader for received in reports.values())
