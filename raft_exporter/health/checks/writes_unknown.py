@@ -22,7 +22,13 @@ from raft_exporter.health.checks.check import (
     Severity,
     seconds,
 )
-from raft_exporter.health.checks.leader import is_no_failover, with_sign
+from raft_exporter.health.checks.leader import (
+    LEADER_UNRESPONSIVE,
+    MOST_EXPIRED,
+    is_no_failover,
+    most_expired,
+    with_sign,
+)
 from raft_exporter.health.checks.node import (
     REFUSED_BY_ALL,
     WHETHER_RESTORED,
@@ -99,7 +105,18 @@ SEE_LEADER: Final = (_LEADER_UNWATCHED, _TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PRO
 def _writes_unknown(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if this sidecar has a reason to doubt writes, and no other check explains it."""
     doubts = _with_rejected_token(inputs) if inputs.sidecar.refused_token else _with_usual_access(inputs)
-    return islice(chain(_own_probe_fails(inputs), doubts), 1)
+    return islice(chain(_expired_without_leader(inputs), _own_probe_fails(inputs), doubts), 1)
+
+
+def _expired_without_leader(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield a finding if most servers present an expired certificate, and no sidecar can ask who leads.
+
+    With a known leader, ``leader_unresponsive`` pages for that, after the same wait.
+    """
+    since = inputs.trends.expired.since
+    if since is not None and not (inputs.voter_input.any_leader or inputs.outage_is_named):
+        wait = LEADER_UNRESPONSIVE.raise_after(inputs.state.thresholds)
+        yield most_expired(inputs)._replace(raise_after=wait)
 
 
 def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
@@ -233,7 +250,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     condition=_writes_unknown,
     causes=(
         causes.EMPTIED_WITHOUT_LEADER,
-        *(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS),
+        *(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS, MOST_EXPIRED),
         *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, _LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
     ),
     meaning=CheckMeaning(doubts_writes=True),

@@ -90,8 +90,10 @@ _TABLE: Final = (
     _Row("leader_stalled", _Reach.SAME_MEMBER, ("source_down",)),
     # A leader that is cut off in gossip removes its followers, which puts the quorum at risk.
     _Row("leader_unresponsive", _Reach.CLUSTER, ("quorum_at_risk",)),
+    # Certificates that were issued together expire together, and the page says to renew all of them.
+    _Row("leader_unresponsive", _Reach.CLUSTER, ("certificate_expiring",)),
     # A leader whose disk hangs can have sent an entry that it has not stored, so that its log is behind.
-    _Row("leader_unresponsive", _Reach.SAME_MEMBER, ("source_down", "certificate_expiring", *_BEHIND)),
+    _Row("leader_unresponsive", _Reach.SAME_MEMBER, ("source_down", *_BEHIND)),
     # The missing server may have accepted writes in its own cluster. The advice about a missing voter can
     # destroy the only copy of these writes.
     _Row("two_clusters", _Reach.CLUSTER, ("quorum_at_risk", "voters_missing")),
