@@ -33,7 +33,7 @@ from raft_exporter.config.web_file import WebSettings
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.checks.node import is_emptied
 from raft_exporter.health.inputs.introduction import PresumedMember
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import SEALED_FAILURES, SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.earlier_starts import EarlierStarts
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
@@ -54,6 +54,7 @@ from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID, UnnamedNode
+from raft_exporter.sources.volume import VolumeWatch
 from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
@@ -155,6 +156,12 @@ class Sidecar:
         self._alertmanager = Alertmanager(config.alertmanager, self._alerts)
         self._recent_errors = RecentErrors()
         self._data = DataDirectory(config.node.data_dir, lambda: self._node.data_dir)
+        self._volume = VolumeWatch(
+            self.state.volume,
+            lambda: self._data.configured or self._node.server_dir,
+            lambda: bool(self.state.inputs.up.get("node")) or self._node.failure in SEALED_FAILURES,
+            self._store.save_soon,
+        )
         self._certificates = CertificateFiles(
             self._tls_settings,
             lambda: self._access.settings.chain,
@@ -179,6 +186,7 @@ class Sidecar:
         await self._apply(config)
         self._alertmanager.start()
         self._data.start()
+        self._tasks.start("volume", self._volume.run)
         self._tasks.start("certificates", self._certificates.run)
         self._tasks.start("files", partial(self._reloader.watch, self._access.files_changed, self._apply_web))
         event(_log, logging.INFO, "serving", urls=" ".join(self._server.urls))
@@ -440,6 +448,7 @@ class Sidecar:
             advice=self._advice(),
             server_dir=self._node.server_dir or self._data.server_dir,
             data_dir=self._data.configured,
+            missing_volume=self.state.volume.missing,
             data_owner=self._data.owner,
             profile=self._node.profile,
             auto_unseal=self._node.auto_unseal,
@@ -470,6 +479,8 @@ class Sidecar:
         if stored.history is not None:
             self.state.history.restore(stored.history, self._wall(), self._now())
             self._acceptances.update(is_restored=True)
+        if stored.volume is not None:  # a server that has lost its volume often has a new id
+            self.state.volume.restore(stored.volume)
         stored_node = stored.memory.node if stored.memory is not None else None
         if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
             event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
@@ -505,6 +516,7 @@ class Sidecar:
             roster=self.state.roster.remember() if is_trusted else None,
             history=self.state.history.remember(self._wall(), self._now()),
             problems=self.health.remember_problems(self._wall(), self._now()),
+            volume=self.state.volume.known,
         )
 
     def _check_stored_node(self, node: str) -> None:
@@ -581,6 +593,7 @@ class Sidecar:
             address=opinion.address,
             cluster_id=opinion.cluster_id,
             removed=self.health.sidecar.api_sign is Sign.REMOVED,
+            lacks_volume=self.state.volume.missing is not None,
             has_ticket=any(not each.has_ended for each in self.health.exported.series.values()),
         )
 

@@ -23,18 +23,36 @@ _INTERVAL: Final = 0.5
     is_flag=True,
     help="Also accept the loss that a rebuild, a restore or a recovery causes in the next two hours.",
 )
+@click.option(
+    "--volume",
+    is_flag=True,
+    help="Only accept that this host's data directory has left its volume. That accepts no loss of data.",
+)
 @click.option("--reason", help="Reason, shown in the event log.")
 @author_option
 @with_client
-def accept_loss(client: SidecarClient, *, announce: bool, reason: str | None, author: str) -> None:
-    """Accept that committed writes are lost, or announce it.
+def accept_loss(
+    client: SidecarClient, *, announce: bool, volume: bool, reason: str | None, author: str
+) -> None:
+    """Accept a loss of committed writes or of a data volume.
 
-    This ends the page RaftDataLost, and allows restarts again. So save the old data first: see recovery-plan.
+    Without --volume, this ends the page RaftDataLost, and allows restarts again. So save the old data first:
+    see recovery-plan.
     The command changes nothing in the cluster. It requires access to the sidecar's Unix socket, or
     RAFT_EXPORTER_TOKEN in the environment.
     """
-    answer = client.accept_loss(author, reason or "", announce=announce)
-    if answer.until is None:
+    if volume and announce:
+        raise click.UsageError("expected either --announce or --volume, got both")
+    if volume:
+        answer = client.accept_missing_volume(author, reason or "")
+    else:
+        answer = client.accept_loss(author, reason or "", announce=announce)
+    if volume:
+        show(
+            "The data directory stays where it is. If the old volume is unused, remove it from /etc/fstab, "
+            "because a later mount would bring back its old data."
+        )
+    elif answer.until is None:
         show("The loss is accepted. The sidecars take the leader's data as that of the cluster.")
     else:
         show(f"A loss of data is announced. It does not page until {local_time(answer.until)}.")

@@ -67,6 +67,7 @@ from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.saved_state import MAX_AGE, Memory
 from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.cluster.volume import DataVolume
 
 TELEMETRY_GAP: Final = 3.0
 """The longest normal gap in a node's telemetry, in seconds.
@@ -114,6 +115,9 @@ class ClusterState:
         self.closed_api = ClosedApi()
         self.identities = Identities(self.node, self.members, self.closed_api)
         self.history = History(self.node)
+        self.volume = DataVolume()
+        self.unnamed_without_volume: set[str] = set()
+        """The members whose sidecars have no report, but last answered that the data volume is missing."""
         self._static = tuple(static)
         self._host_name = ""
         self._held_configuration: Configuration | None = None
@@ -179,6 +183,8 @@ class ClusterState:
         heartbeats = self.heartbeat_source(now)
         self._update_isolation(now, heartbeats)
         self.closed_api.update(now, is_closed=self.is_api_closed)
+        if self.is_api_closed:
+            self.volume.note_stop()
         self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1
@@ -771,6 +777,10 @@ class ClusterState:
         if result.peer == self.node.id and self.node.role is Role.LEADER and _has_grown(member, result.term):
             # The node has a newer term than the one in which it led, so its role is outdated.
             self._set_role(Role.UNKNOWN)
+        if result.lacks_volume:
+            self.unnamed_without_volume.add(result.peer)
+        elif result.kind is ProbeKind.SIDECAR:
+            self.unnamed_without_volume.discard(result.peer)
         if member is self.own and result.kind is not ProbeKind.SIDECAR:
             self._take_own_probe(member, result, now)
         result = self.identities.as_evidence(result, now)

@@ -1,4 +1,4 @@
-"""Takes a person's acceptance of a loss of data, and records an event for each new acceptance."""
+"""Takes a person's acceptance of a loss of data or of a volume, and records an event for it."""
 
 from collections.abc import Callable
 
@@ -7,7 +7,7 @@ from raft_exporter.storage.event_recorder import EventRecorder
 
 
 class AcceptanceService:
-    """Connects ``state.history`` with the API and the event log. ``now`` returns the observed time."""
+    """Connects the cluster state with the API and the event log. ``now`` returns the observed time."""
 
     def __init__(
         self, state: ClusterState, events: EventRecorder, wall: Callable[[], float], now: Callable[[], float]
@@ -23,6 +23,20 @@ class AcceptanceService:
         """Accept the open loss, or announce one."""
         self._state.history.accept(self._wall(), author, reason, self._now(), announces=announces)
         self.update()
+
+    def accept_missing_volume(self, author: str, reason: str) -> bool:
+        """Accept that this node's data stays where it is. Return False if no volume is missing.
+
+        This concerns only this host, and leaves the record of the committed data alone.
+        """
+        volume = self._state.volume
+        if (missing := volume.missing) is None:
+            return False
+        volume.accept()
+        self._events.record_decision(
+            author, f"accepted the loss of the volume at {missing.expected.point}", reason
+        )
+        return True
 
     def lacking(self) -> list[str]:
         """Return the names of the other members whose sidecars do not report the acceptance."""

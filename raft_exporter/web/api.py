@@ -106,11 +106,15 @@ class WantedOverride(Struct, forbid_unknown_fields=True):
 
 
 class WantedAcceptance(Struct, forbid_unknown_fields=True):
-    """The body of a request that accepts the open loss of data, or announces one."""
+    """The body of a request that accepts the open loss of data, or announces one.
+
+    With ``volume``, it instead accepts that this host's data directory has left its volume.
+    """
 
     author: str
     reason: str = ""
     announce: bool = False
+    volume: bool = False
 
 
 class Handlers:
@@ -302,17 +306,29 @@ class Handlers:
 
     async def _accept_loss(self, request: web.Request) -> web.Response:
         self._access.check_change(request)
-        wanted = await _body(request, WantedAcceptance, "author, reason and announce")
+        wanted = await _body(request, WantedAcceptance, "author, reason, and announce or volume")
         author, reason = _text("author", wanted.author), wanted.reason and _text("reason", wanted.reason)
+        if wanted.volume:
+            return await self._accept_missing_volume(author, reason, announce=wanted.announce)
         if not wanted.announce and all(
             each.check != DATA_LOST.name for each in self._parts.view().health.checks
         ):
             raise web.HTTPConflict(
-                reason="this sidecar knows of no loss; before planned work, announce it (--announce)"
+                reason="this sidecar knows of no loss of data; before planned work, announce it "
+                "(--announce). For a missing volume, use --volume"
             )
         self._parts.acceptances.accept(author, reason, announces=wanted.announce)
         until = self._parts.wall() + ANNOUNCED_FOR if wanted.announce else None
         return _json(LossAccepted(until, tuple(self._parts.acceptances.lacking()), *await self._save()))
+
+    async def _accept_missing_volume(self, author: str, reason: str, *, announce: bool) -> web.Response:
+        if announce:
+            raise web.HTTPBadRequest(reason="expected either announce or volume, got both")
+        if not self._parts.acceptances.accept_missing_volume(author, reason):
+            raise web.HTTPConflict(
+                reason="no data volume is missing here; run this on the host that the ticket names"
+            )
+        return _json(LossAccepted(None, (), *await self._save()))
 
     def _no_override(self, peer: str) -> str:
         holders = {mute.node for mute in self._parts.mutes() if mute.peer == peer}

@@ -2,6 +2,7 @@
 
 from msgspec.structs import replace
 
+from raft_exporter.cluster.volume import Place
 from raft_exporter.views.times import local_time
 from tests.cli.commands import failure, printed, run
 from tests.cli.conftest import AT
@@ -43,3 +44,34 @@ def test_it_waits_for_the_other_sidecars_and_names_those_that_do_not_confirm(sid
     result = run("accept-loss", "--announce")
     assert "No sidecar on n3 confirms it." in result.stdout
     assert "has no database" in result.stderr
+
+
+def lose_volume(sidecar):
+    for place in (Place("/data", "/data", ("/",)), Place("/data", "/")):
+        sidecar._state.volume.take(place, server_ran=True)
+    return sidecar._state
+
+
+def test_accepting_a_missing_volume_accepts_no_loss_of_data(sidecar):
+    state = lose_volume(sidecar)
+    health = replace(sidecar.view.health, checks=(replace(offline_check("n2"), check="data_lost"),))
+    sidecar.view, sidecar.stored = replace(sidecar.view, health=health), True
+    assert "remove it from /etc/fstab" in printed(
+        "accept-loss", "--volume", "--author", "ann", "--reason", "x"
+    )
+    assert (state.volume.missing, state.history.acceptance) == (None, None)
+    assert printed("events").endswith("ann accepted the loss of the volume at /data: x\n")
+
+
+def test_only_its_own_option_accepts_a_missing_volume(sidecar):
+    state = lose_volume(sidecar)
+    assert "For a missing volume, use --volume" in failure("accept-loss")
+    assert "got both" in run("accept-loss", "--volume", "--announce").stderr
+    assert "RAFT_EXPORTER_TOKEN" in failure("accept-loss", "--volume", RAFT_EXPORTER_TOKEN=None)
+    run("accept-loss", "--announce")
+    assert state.volume.missing
+
+
+def test_a_volume_is_not_accepted_on_another_host(sidecar):
+    assert "run this on the host that the ticket names" in failure("accept-loss", "--volume")
+    assert not sidecar.event_log.after(0, 1)

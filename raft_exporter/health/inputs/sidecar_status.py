@@ -9,6 +9,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, WriteProbeState
+from raft_exporter.cluster.volume import MissingVolume
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
@@ -67,6 +68,8 @@ class SidecarStatus(Struct, frozen=True):
     """The directory that contains the node's folder ``raft``. Empty if it is unknown."""
     data_dir: str = ""
     """The setting ``node.data_dir``, as an absolute path. Empty if it is not set."""
+    missing_volume: MissingVolume | None = None
+    """The volume that had the node's data, if the server does not use it."""
     data_owner: str = ""
     """The user who owns the node's folder ``raft``. Empty if that is unknown."""
     profile: Profile = GO_SERVICE

@@ -1,0 +1,77 @@
+"""Remembers on which volume the node's data directory was, and finds out whether it still is.
+
+A host can boot without that volume. The server then finds an empty directory, gets the data from the others,
+and looks healthy. But the next boot with the volume brings back the old data. If that happens to most voters,
+committed writes are lost.
+
+``sources/volume.py`` measures the :class:`Place`, the database stores it, and the health checks get the
+:class:`MissingVolume`.
+"""
+
+from msgspec import Struct
+
+
+class Place(Struct, frozen=True):
+    """The file system that has the Raft data of the data ``directory``.
+
+    A file system is known by the first mount ``point`` on the way to the data at which it appears. So neither
+    the name of its device matters, nor a bind mount of it further down.
+    """
+
+    directory: str
+    point: str
+    beneath: tuple[str, ...] = ()
+    """The mount points above ``point``. Without the volume, the data is written to one of them.
+
+    For a volume at /var/lib/consul, that can be ``/`` and ``/var``. It is empty for the root file system.
+    """
+
+
+class MissingVolume(Struct, frozen=True):
+    """The server does not use the volume that had its data at the place ``expected``."""
+
+    expected: Place
+    is_mounted_late: bool = False
+    """Whether the volume is back, but was mounted while the server ran, which keeps its open files."""
+
+
+class DataVolume:
+    """Compares each measured place of the data with the known one."""
+
+    def __init__(self) -> None:
+        self.known: Place | None = None
+        """Where the data belongs. The database stores it, and it never expires."""
+        self._present: Place | None = None
+        self._has_files_beneath = False
+        """Whether the server's present process has run without the volume."""
+
+    @property
+    def missing(self) -> MissingVolume | None:
+        """The volume that the server should use, and does not. None if no such volume is known."""
+        if self.known is None or not (self._is_unmounted or self._has_files_beneath):
+            return None
+        return MissingVolume(self.known, is_mounted_late=not self._is_unmounted)
+
+    def restore(self, stored: Place) -> None:
+        """Use the place from the database. It replaces one that was measured before the database opened."""
+        self.known = stored
+
+    def take(self, place: Place, *, server_ran: bool) -> None:
+        """Add a measurement. ``server_ran`` is whether the server had answered just before it."""
+        self._present = place
+        if self._is_unmounted:
+            self._has_files_beneath |= server_ran
+        else:
+            self.known = place
+
+    def note_stop(self) -> None:
+        """Record that the server's process has ended. The next one uses whatever is mounted at its start."""
+        self._has_files_beneath = False
+
+    def accept(self) -> None:
+        """Take the present place as the one where the data belongs."""
+        self.known, self._has_files_beneath = self._present, False
+
+    @property
+    def _is_unmounted(self) -> bool:
+        return bool(self.known and self._present and self._present.point in self.known.beneath)
