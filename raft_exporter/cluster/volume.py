@@ -4,14 +4,14 @@ A host can boot without that volume. The server then finds an empty directory, g
 and looks healthy. But the next boot with the volume brings back the old data. If that happens to most voters,
 committed writes are lost.
 
-``sources/volume.py`` measures the :class:`Place`, the database stores it, and the health checks get the
+``sources/volume.py`` measures the :class:`DataPlace`, the database stores it, and the health checks get the
 :class:`MissingVolume`.
 """
 
 from msgspec import Struct
 
 
-class Place(Struct, frozen=True):
+class DataPlace(Struct, frozen=True):
     """The file system that has the Raft data of the data ``directory``.
 
     A file system is known by the first mount ``point`` on the way to the data at which it appears. So neither
@@ -30,7 +30,7 @@ class Place(Struct, frozen=True):
 class MissingVolume(Struct, frozen=True):
     """The server does not use the volume that had its data at the place ``expected``."""
 
-    expected: Place
+    expected: DataPlace
     is_mounted_late: bool = False
     """Whether the volume is back, but was mounted while the server ran, which keeps its open files."""
 
@@ -39,9 +39,9 @@ class DataVolume:
     """Compares each measured place of the data with the known one."""
 
     def __init__(self) -> None:
-        self.known: Place | None = None
+        self.known: DataPlace | None = None
         """Where the data belongs. The database stores it, and it never expires."""
-        self._present: Place | None = None
+        self._present: DataPlace | None = None
         self._has_files_beneath = False
         """Whether the server's present process has run without the volume."""
 
@@ -52,11 +52,11 @@ class DataVolume:
             return None
         return MissingVolume(self.known, is_mounted_late=not self._is_unmounted)
 
-    def restore(self, stored: Place) -> None:
+    def restore(self, stored: DataPlace) -> None:
         """Use the place from the database. It replaces one that was measured before the database opened."""
         self.known = stored
 
-    def take(self, place: Place, *, server_ran: bool) -> None:
+    def take(self, place: DataPlace, *, server_ran: bool) -> None:
         """Add a measurement. ``server_ran`` is whether the server had answered just before it."""
         self._present = place
         if self._is_unmounted:

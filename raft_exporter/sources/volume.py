@@ -10,7 +10,7 @@ from collections.abc import Callable
 from pathlib import Path, PurePath
 from typing import Final
 
-from raft_exporter.cluster.volume import DataVolume, Place
+from raft_exporter.cluster.volume import DataPlace, DataVolume
 from raft_exporter.runtime.mounts import mounts_along
 
 _INTERVAL: Final = 2.0
@@ -58,7 +58,7 @@ class VolumeWatch:
             self._changed()
 
 
-def place_of(directory: str, proc: Path) -> Place | None:
+def place_of(directory: str, proc: Path) -> DataPlace | None:
     """Return the file system that has the folder ``raft`` of a data directory. None if that is unknown.
 
     The directory need not exist. A link counts only if the sidecar may read it.
@@ -69,4 +69,4 @@ def place_of(directory: str, proc: Path) -> Place | None:
     if not passed or passed[-1].root.parent.name == _HIDDEN:
         return None
     first = [mount.device for mount in passed].index(passed[-1].device)
-    return Place(directory, str(passed[first].point), tuple(str(mount.point) for mount in passed[:first]))
+    return DataPlace(directory, str(passed[first].point), tuple(str(mount.point) for mount in passed[:first]))

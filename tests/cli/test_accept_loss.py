@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.volume import Place
+from raft_exporter.cluster.volume import DataPlace
 from raft_exporter.views.times import local_time
 from tests.cli.commands import failure, printed, run
 from tests.cli.conftest import AT
@@ -47,7 +47,7 @@ def test_it_waits_for_the_other_sidecars_and_names_those_that_do_not_confirm(sid
 
 
 def lose_volume(sidecar):
-    for place in (Place("/data", "/data", ("/",)), Place("/data", "/")):
+    for place in (DataPlace("/data", "/data", ("/",)), DataPlace("/data", "/")):
         sidecar._state.volume.take(place, server_ran=True)
     return sidecar._state
 

@@ -3,10 +3,10 @@
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.cluster.volume import DataVolume, MissingVolume, Place
+from raft_exporter.cluster.volume import DataPlace, DataVolume, MissingVolume
 
 DATA = "/var/lib/consul"
-OWN, VAR, ROOT = Place(DATA, DATA, ("/", "/var")), Place(DATA, "/var", ("/",)), Place(DATA, "/")
+OWN, VAR, ROOT = DataPlace(DATA, DATA, ("/", "/var")), DataPlace(DATA, "/var", ("/",)), DataPlace(DATA, "/")
 
 
 def after(*places, server_ran=False, volume=None):
@@ -25,7 +25,7 @@ def test_the_volume_is_missing_on_each_file_system_beneath_it():
 
 
 def test_a_move_to_another_volume_is_remembered_and_no_loss():
-    other = Place("/data/consul", "/data", ("/",))
+    other = DataPlace("/data/consul", "/data", ("/",))
     volume = after(OWN, other, server_ran=True)
     assert (volume.missing, volume.known) == (None, other)
 

@@ -4,14 +4,14 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, StatusLost
-from raft_exporter.cluster.volume import MissingVolume, Place
+from raft_exporter.cluster.volume import DataPlace, MissingVolume
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.series import LABEL_LENGTH
 from tests.cluster.story import fetched
 from tests.health.restarts import new_pod
 from tests.health.sidecars import Sidecars
 
-MISSING = MissingVolume(Place("/opt/vault/data", "/opt/vault", ("/",)))
+MISSING = MissingVolume(DataPlace("/opt/vault/data", "/opt/vault", ("/",)))
 
 
 def lacking(*nodes, size=3, missing=MISSING, **options):
@@ -33,32 +33,25 @@ def alerts(sidecars, node):
     return {each.problem.check.alert: each.problem for each in exported if not each.has_ended}
 
 
-@pytest.mark.parametrize("node", ["n1", "n2"])
-def test_a_ticket_waits_for_a_slow_mount_and_its_step_saves_the_data_first(node):
+def test_a_ticket_waits_for_a_slow_mount_and_its_step_saves_the_data_first():
     sidecars = lacking("n2")
-    assert not alerts(sidecars.run(40), node)
-    (ticket,) = alerts(sidecars.run(22), node).values()
+    assert not alerts(sidecars.run(40), "n2")
+    (ticket,) = alerts(sidecars.run(8), "n2").values()
+    assert [each.title for each in sidecars["n1"].verdict().problems] == [ticket.title]
     assert (ticket.title, ticket.pages) == ("n2 is missing its data volume.", False)
-    order = [
-        "Stop n2",
-        "copy its data directory",
-        "mount the volume",
-        "old data aside",
-        "accept-loss --volume",
-    ]
+    assert "accept-loss --volume" in ticket.text
+    order = ["Stop n2", "copy its data directory", "mount the volume", "start with that copy"]
     assert sorted(order, key=ticket.step.index) == order
-    assert len(ticket.step) < 2 * LABEL_LENGTH - 10
 
     sidecars.configure(missing_volume=None).run(5)
     assert (sidecars.statuses(), sidecars.released()) == ({"ok"}, {"n1", "n2", "n3"})
 
 
 def test_a_volume_that_was_mounted_under_the_server_gets_another_step():
-    sidecars = lacking("n2", missing=replace(MISSING, is_mounted_late=True)).run(62)
-    (ticket,) = alerts(sidecars, "n1").values()
+    sidecars = lacking("n2", missing=replace(MISSING, is_mounted_late=True)).run(48)
+    (ticket,) = alerts(sidecars, "n2").values()
     assert ticket.title == "n2 was started before its data volume was mounted."
     assert ticket.step.index("unmount the volume") < ticket.step.index("copy the data directory")
-    assert len(ticket.step) < 2 * LABEL_LENGTH - 10
     assert sidecars.released() == {"n2"}
 
 

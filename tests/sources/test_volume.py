@@ -5,7 +5,7 @@ import asyncio
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.volume import DataVolume, Place
+from raft_exporter.cluster.volume import DataPlace, DataVolume
 from raft_exporter.config import NodeConfig
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.sources import volume as source
@@ -15,7 +15,7 @@ from tests.running_sidecar import config, running
 DATA = "/srv/my vault/data"
 ROOT = "1 0 8:1 / /"
 VOLUME = r"2 1 8:16 / /srv/my\040vault/data"
-ON_VOLUME, ON_ROOT = Place(DATA, DATA, ("/",)), Place(DATA, "/")
+ON_VOLUME, ON_ROOT = DataPlace(DATA, DATA, ("/",)), DataPlace(DATA, "/")
 
 
 @pytest.fixture
@@ -40,15 +40,15 @@ TABLES = {
     "a bind mount of the root": ([ROOT, VOLUME.replace("8:16 / ", "8:1 /mnt/vault ")], ON_ROOT),
     "a bind mount within the volume": (
         [ROOT, "3 1 8:16 / /srv", VOLUME.replace("2 1", "2 3")],
-        Place(DATA, "/srv", ("/",)),
+        DataPlace(DATA, "/srv", ("/",)),
     ),
     "a volume below another": (
         [ROOT, "3 1 8:2 / /srv", VOLUME.replace("2 1", "2 3")],
-        Place(DATA, DATA, ("/", "/srv")),
+        DataPlace(DATA, DATA, ("/", "/srv")),
     ),
     "a volume that a later mount hides": ([ROOT, VOLUME, "3 1 8:1 /other /srv"], ON_ROOT),
     "a mount over the volume": ([ROOT, r"3 2 8:1 /x /srv/my\040vault/data", VOLUME], ON_ROOT),
-    "a volume for the folder raft": ([ROOT, f"{VOLUME}/raft"], Place(DATA, f"{DATA}/raft", ("/",))),
+    "a volume for the folder raft": ([ROOT, f"{VOLUME}/raft"], DataPlace(DATA, f"{DATA}/raft", ("/",))),
     "a volume for something else": ([ROOT, f"{VOLUME}2", f"{VOLUME}/audit"], ON_ROOT),
     "a folder that systemd hides": ([ROOT, "3 1 0:25 /systemd/inaccessible/dir /srv"], None),
     "no table": ([], None),

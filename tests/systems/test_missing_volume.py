@@ -148,8 +148,7 @@ def test_a_missing_volume_stops_the_patch_job_and_its_repair_keeps_all_data(syst
         first.run(f"mount {site.data}")
         require("the new cause", lambda: "was started before" in first.sh("raft-exporter health").stdout, 3.0)
         site.until_answer(others[0], others[0], MISSING, is_yes=False)
-        site.say(str(first.sh(f"fuser -vm {site.data}")) + str(others[0].sh(f"fuser -vm {site.data}")))
-        first.run(f"umount {site.data}")
+        first.run(f"umount {site.data}")  # this would fail if the server used the volume
 
         site.say("the job ignores the refusal, so the newest writes are on no volume")
         for host in others:
