@@ -55,7 +55,7 @@ def why_no_turn(client: SidecarClient) -> str:
     active = {each.check for each in health.checks}
     if own is None or own.suffrage is not Suffrage.VOTER or own.removed or view.node.removed:
         return "the server does not vote"
-    if advice.repair or own.sealed or own.starting:
+    if (advice.repair and not advice.only_lacks_volume) or own.sealed or own.starting:
         return "the server does not work"
     if view.quorum.lost or health.alone:
         return "the cluster has no quorum"

@@ -122,6 +122,8 @@ class Sign(StrEnum):
     """The member deletes its new snapshots, because an old one has a higher term."""
     NO_ROOM_FOR_SNAPSHOT = "no_room_for_snapshot"
     """The member's disk has less free space than a snapshot needs."""
+    VOLUME_MISSING = "volume_missing"
+    """The member's data directory was on a volume of its own, and its server does not use that volume."""
     TOKEN_REFUSED = "token_refused"  # noqa: S105
     """The member's server rejects its sidecar's token or login."""
     GOSSIP_PORT_BLOCKED = "gossip_port_blocked"
@@ -482,6 +484,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     - ``not_joined``: the member's sidecar has no report, because its server has no data.
     - ``knows_removal``: the member's sidecar has no report, because its server regards itself as removed.
     - ``has_ticket``: the member's sidecar has no report, but has an open alert.
+    - ``lacks_volume``: the member's sidecar has no report, but knows that the data volume is missing.
     - ``new_ip``: this is the first result since the member's host name has resolved to a different IP
       address.
     - ``sign`` is why the probe failed, if the error shows that.
@@ -508,6 +511,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     not_joined: bool = False
     knows_removal: bool = False
     has_ticket: bool = False
+    lacks_volume: bool = False
 
 
 class ReportedMember(Struct, frozen=True):

@@ -277,7 +277,7 @@ class NodeConfig(Struct, frozen=True):
     data_dir: Annotated[
         DirectoryPath | None,
         Meta(
-            description="Data directory of the node, for the checks disk_full and disk_full_soon. Consul, "
+            description="Data directory of the node, to detect a full disk or a missing volume. Consul, "
             "Nomad and rqlite report it."
         ),
     ] = None

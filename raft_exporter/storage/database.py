@@ -21,6 +21,7 @@ from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
+from raft_exporter.cluster.volume import DataPlace
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.health.problems.earlier_starts import StoredProblems
@@ -82,6 +83,7 @@ _PERIOD: Final = Decoder(WritePeriod)
 _SEATS: Final = Decoder(StoredRoster)
 _HISTORY: Final = Decoder(StoredHistory)
 _PROBLEMS: Final = Decoder(StoredProblems)
+_PLACE: Final = Decoder(DataPlace)
 
 
 class Stored(Struct, frozen=True):
@@ -99,6 +101,7 @@ class Stored(Struct, frozen=True):
     roster: StoredRoster | None = None
     history: StoredHistory | None = None
     problems: StoredProblems | None = None
+    volume: DataPlace | None = None
 
     @property
     def last_run(self) -> LastRun | None:
@@ -155,6 +158,7 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
     histories, bad_histories = _values(connection, _HISTORY, "history") if "history" in tables else ([], 0)
     problems, bad_problems = _values(connection, _PROBLEMS, "problems") if "problems" in tables else ([], 0)
+    places, bad_places = _values(connection, _PLACE, "volume") if "volume" in tables else ([], 0)
     valid = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
         memory=Memory(node, tuple(members)) if members else None,
@@ -166,9 +170,10 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         roster=next((each for each in rosters if _is_current(each, members)), None),
         history=next(iter(histories), None),
         problems=next(iter(problems), None),
+        volume=next(iter(places), None),
     )
     bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters + bad_histories
-    return stored, bad + bad_problems + len(overrides) - len(valid)
+    return stored, bad + bad_problems + bad_places + len(overrides) - len(valid)
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
@@ -228,6 +233,8 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
             _replace(connection, "history", [stored.history])
         if stored.problems is not None:
             _replace(connection, "problems", [stored.problems])
+        if stored.volume is not None:
+            _replace(connection, "volume", [stored.volume])
         if not stored.events:
             return 0
         connection.executemany(

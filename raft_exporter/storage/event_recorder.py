@@ -121,7 +121,11 @@ class EventRecorder:
     def record_acceptance(self, acceptance: Acceptance) -> None:
         """Record that a person has accepted or announced a loss of data."""
         what = "announced a loss of data" if acceptance.announces else "accepted the loss of data"
-        summary = ": ".join(filter(None, (f"{acceptance.author or 'an operator'} {what}", acceptance.reason)))
+        self.record_decision(acceptance.author, what, acceptance.reason)
+
+    def record_decision(self, author: str, what: str, reason: str) -> None:
+        """Record what a person has accepted. ``what`` is the rest of a sentence that begins with the name."""
+        summary = ": ".join(filter(None, (f"{author or 'an operator'} {what}", reason)))
         self._record([self._entry(EntryKind.OVERRIDE_SET, summary=summary)])
 
     def _of(self, transition: Transition, now: float) -> Entry:
@@ -182,7 +186,7 @@ def _message(entry: Entry) -> str:
     if entry.leads:
         return "new leader"
     if entry.kind is EntryKind.OVERRIDE_SET and entry.summary:
-        return "loss of data accepted"
+        return "loss accepted"
     if entry.address:
         return "member has a new address"
     return "member is sealed" if entry.sealed else _MESSAGES[entry.kind]

@@ -294,6 +294,11 @@ class SidecarClient:
         body = {"author": author, "reason": reason, "announce": announce}
         return self._request("POST", "accept-loss", _ACCEPTED, body=body)
 
+    def accept_missing_volume(self, author: str, reason: str) -> LossAccepted:
+        """Accept that the data directory on the sidecar's host has left its volume."""
+        body = {"author": author, "reason": reason, "volume": True}
+        return self._request("POST", "accept-loss", _ACCEPTED, body=body)
+
     def acceptance(self) -> AcceptanceState:
         """Return which other sidecars lack the last acceptance of a loss."""
         return self._request("GET", "accept-loss", _ACCEPTANCE)

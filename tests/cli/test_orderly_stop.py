@@ -108,6 +108,12 @@ def test_a_repair_does_not_wait_even_if_it_is_refused(sidecar, clock, facts):
     assert waited(clock) == 0.0
 
 
+def test_a_working_server_without_its_volume_waits_for_its_turn(sidecar, clock, facts):
+    facts.update(repair=True, only_lacks_volume=True)
+    assert run(*STOP, "--wait", "15s").exit_code == 0
+    assert clock.now == 115.0
+
+
 def test_a_host_whose_sidecar_is_down_does_not_wait(clock, monkeypatch, tmp_path):
     monkeypatch.setattr(unix_socket, "LOCAL_URL", f"unix:{tmp_path}/none")
     assert waited(clock) == 0.0

@@ -10,7 +10,7 @@ from contextlib import suppress
 from pathlib import Path, PurePath
 from typing import Final, NamedTuple
 
-from raft_exporter.cli.diagnosis.mounts import mounts
+from raft_exporter.runtime.mounts import mounts
 
 _UNLIMITED: Final = 2**62
 """cgroup v1 shows a number above this one in place of "max"."""

@@ -30,6 +30,7 @@ from raft_exporter.health.checks.causes import DISK_WAS_FULL
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import AFTER_YES
+from raft_exporter.health.checks.volume import MOUNT_VOLUME
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.pipeline import HealthChecks
@@ -45,6 +46,7 @@ _STARTING: Final = (
     "has not finished starting, and a restart would begin the start again. Run raft-exporter doctor there. "
     "If the start makes no progress, stop the server: a stopped one gets a yes."
 )
+_SAVE_FIRST: Final = f"After the stop, copy its data directory to a safe place. {MOUNT_VOLUME}"
 _NO_RESERVATION: Final = (
     "Reports are turned off, so nothing is reserved. Make sure that no other server restarts."
 )
@@ -87,7 +89,9 @@ class RestartAdvice(Struct, frozen=True):
     needs_write: bool = False
     """Whether the cluster is idle, and must first store a write."""
     repair: bool = False
-    """Whether the restart is a repair: the voter does not work, or is a leader that blocks writes."""
+    """Whether the restart is a repair: the voter does not work, blocks writes, or lacks its volume."""
+    only_lacks_volume: bool = False
+    """Whether the repair is only about the data volume. The server works, so its stop must take its turn."""
 
 
 def restart_advice(
@@ -119,7 +123,8 @@ class _Restart(RestartQuestion):
             unchecked="" if reasons else self._assumptions(),
             evidence="" if reasons else self._evidence(),
             needs_write=bool(reasons) and self._needs_proofs() and needs_write(self),
-            repair=self.is_repair,
+            repair=self.is_repair or self.lacks_volume,
+            only_lacks_volume=self.lacks_volume and not self.is_repair,
         )
 
     def _urgent(self, first: Problem, *, is_safe: bool) -> str:
@@ -314,6 +319,8 @@ class _Restart(RestartQuestion):
     def _evidence(self) -> str:
         """Return what a yes rests on."""
         is_removed = self.state.was_removed and self.peer == self.state.node.id
+        if self.lacks_volume:
+            return f"This is a repair: {self.name} is missing its data volume. {_SAVE_FIRST}"
         if is_removed or not self.state.members[self.peer].is_voter:
             return f"{self.name} does not vote."
         if self.is_repair:

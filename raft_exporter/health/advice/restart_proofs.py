@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator
 from typing import Final, TypeAlias
 
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.states import State
 from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.advice.restart_quorum import quorum_remains
 from raft_exporter.health.checks.causes import of_failure
@@ -16,8 +17,9 @@ from raft_exporter.health.checks.connections import LOOPBACK
 from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, REPAIR_SEAL, SEAL_FAILING
 from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
+from raft_exporter.health.checks.volume import ACCEPT_VOLUME, VOLUME_MISSING
 from raft_exporter.health.inputs.signs import Failure
-from raft_exporter.health.inputs.templates import TemplateContext
+from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.voters.cause_signs import without_name_server
 from raft_exporter.health.write_sentences import STILL_SLOW, WriteEffect
@@ -53,7 +55,7 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
 
     The sign counts at once, before its ticket is due. The ticket still counts if that sidecar has stopped.
     """
-    if asked.is_repair:
+    if asked.is_repair or asked.lacks_volume:
         return
     received = asked.verdict.vote.recent.get(asked.peer)
     signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
@@ -62,6 +64,20 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
         is_seen = (asked.peer, sign) in signs and check.name not in disabled
         if is_seen or any(ticket.present.cause is cause for ticket in tickets):
             yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
+
+
+def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
+    """Prove that no member has returned without its data volume. The same could happen to this server."""
+    member = asked.state.members[asked.peer]
+    is_failed_non_voter = not member.is_voter and member.detected.state is not State.ONLINE
+    if asked.without_volume and not (asked.is_repair or asked.lacks_volume or is_failed_non_voter):
+        about = TemplateContext.of(
+            asked.state.members, asked.state.name_of, asked.health.sidecar, asked.without_volume
+        )
+        reason = about.text(
+            f"{VOLUME_MISSING.summary} Repair that first: raft-exporter health shows how. {ACCEPT_VOLUME}"
+        )
+        yield for_system(reason, asked.health.sidecar.instance)
 
 
 def _is_not_removed(asked: RestartQuestion) -> Iterator[str]:
@@ -235,6 +251,7 @@ def _about_peer(asked: RestartQuestion) -> TemplateContext:
 OF_RUNNING_SERVER: Final[tuple[Proof, ...]] = (
     _can_unseal,
     _can_come_back,
+    _all_use_their_volumes,
     _is_not_removed,
     _can_find_members,
     _can_open_raft_links,

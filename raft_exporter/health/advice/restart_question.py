@@ -2,12 +2,15 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.checks.node import ADDRESS_CHANGED
+from raft_exporter.health.checks.volume import CAUSES, without_volume
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
@@ -53,6 +56,29 @@ class RestartQuestion:
         voter = self.verdict.voters.get(self.peer)
         is_lost = voter is not None and voter.standing is Standing.LOST
         return self.is_first or (is_lost and not self.only_looks_dead)
+
+    @property
+    def lacks_volume(self) -> bool:
+        """Whether the restart is meant to give ``peer`` its data volume back.
+
+        That is a repair too. But the server may work, and then needs the same proofs as any working voter.
+        """
+        return self.peer in self.without_volume
+
+    @cached_property
+    def without_volume(self) -> set[str]:
+        """The members that do not use their data volume, unless their sidecars have that check turned off.
+
+        The sign counts at once, before its ticket is due. If a sidecar has stopped, its last report and its
+        ticket still count.
+        """
+        recent = self.verdict.vote.recent
+        reports = without_volume({**self.state.reports.latest(), **recent}.values())
+        tickets = (each for each in self.verdict.problems if each.cause in CAUSES and not each.disabled)
+        return {
+            *(peer for peer, each in reports.items() if ADDRESS_CHANGED.name not in each.assessment.disabled),
+            *(each.peer for each in tickets if each.peer not in recent),
+        }
 
     @property
     def only_looks_dead(self) -> bool:

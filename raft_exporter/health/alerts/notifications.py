@@ -20,6 +20,7 @@ from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET, explain
 from raft_exporter.health.alerts.isolation import implied_loss, in_doubt, is_half_lost, own_name, who_is_lost
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
+from raft_exporter.health.alerts.volume_first import volume_first
 from raft_exporter.health.checks.causes import ACCEPT_SIZE, FULL_DISK, MAY_LEAD
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.connections import OF_NETWORK
@@ -230,6 +231,7 @@ def worded(
         history = f"{who_is_lost(state, sidecar)} {history}"
     if check in {PEER_OFFLINE, QUORUM_AT_RISK} and ACCEPT_SIZE not in step and _has_removed(problem, state):
         step = f"{step} {ACCEPT_SIZE}" if len(step) <= _LONG_STEP else step
+    explanation, step = volume_first(present, state, sidecar) or (explanation, step)
     step = _step_about_data(problem, others, about) or step
     introduced = _introduced(problem, sidecar)
     if problem.phase is Phase.UNVERIFIED and problem.blocks_writes:

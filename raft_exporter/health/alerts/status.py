@@ -15,6 +15,7 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.alerts.effect import Effect, effect_of
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.remote import CANT_JUDGE, reaches_only_api
+from raft_exporter.health.alerts.volume_first import REPAIR_VOLUME
 from raft_exporter.health.checks.causes import MAY_LEAD, SEALED
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.members import VOTERS_MISSING
@@ -27,6 +28,7 @@ from raft_exporter.health.checks.node import (
     why_not_initialized,
 )
 from raft_exporter.health.checks.quorum import STILL_COMMITS
+from raft_exporter.health.checks.volume import VOLUME_MISSING
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
@@ -240,6 +242,8 @@ def _unknown_members(state: ClusterState, sidecar: SidecarStatus, notices: Notic
       servers. Only Prometheus or the other sidecars can confirm that suspicion.
     """
     about = TemplateContext.of(state.members, state.name_of, sidecar, [""])
+    if sidecar.missing_volume:
+        return Doubt(about.text(f"{VOLUME_MISSING.summary} {REPAIR_VOLUME} {{start_if_down}}"))
     if sidecar.has_not_joined:
         cause = why_not_initialized(state, sidecar, now)
         return Doubt(about.text(f"{cause.summary} {cause.step}"))

@@ -13,7 +13,7 @@ from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, Reason, State
-from raft_exporter.health.checks import causes, snapshots
+from raft_exporter.health.checks import causes, snapshots, volume
 from raft_exporter.health.checks.certificates import EXPIRED_CLIENT_CERTIFICATE
 from raft_exporter.health.checks.check import (
     Cause,
@@ -214,11 +214,11 @@ ADDRESS_CHANGED: Final = HealthCheck(
     restart=Restart.NOT_COUNTED,
     raise_after=after(15),
     summary="{member} is running at a new address.",
-    solved="{member} was running at a new address.",
+    solved="{member} had a new address, or was missing its data volume.",
     step="Give {member} its old address back, or add it to the cluster again with the new one.",
-    condition=_address_changed,
+    condition=lambda inputs: [*_address_changed(inputs)] or volume.missing_volume(inputs),
     subject=Subject.NODE,
-    causes=(_ID_TWICE,),
+    causes=(_ID_TWICE, *volume.CAUSES),
     detection=CheckDetection(can_tell=has_status),
     meaning=CheckMeaning(caused_by_restart=True),
 )

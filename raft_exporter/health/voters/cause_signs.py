@@ -50,6 +50,7 @@ def own_signs(voter_input: VoterInput, sidecar: SidecarStatus, trends: Trends) -
         trends.certificate_change,
         Sign.SNAPSHOTS_DELETED if trends.snapshots.are_deleted else None,
         Sign.NO_ROOM_FOR_SNAPSHOT if trends.snapshots.lacks_room else None,
+        Sign.VOLUME_MISSING if sidecar.missing_volume else None,
         Sign.NO_NEW_CONNECTIONS
         if _ignores_probes(voter_input) and not _lacks_entries(voter_input, trends)
         else None,

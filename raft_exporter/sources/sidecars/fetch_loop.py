@@ -107,6 +107,7 @@ class FetchLoop(ABC):
                 result,
                 sealed=node.is_sealed,
                 not_joined=node.not_joined,
+                lacks_volume=node.lacks_volume,
                 knows_removal=node.removed,
                 has_ticket=node.has_ticket,
             )

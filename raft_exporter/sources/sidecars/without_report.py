@@ -32,6 +32,8 @@ class UnnamedNode(Struct, frozen=True, omit_defaults=True):
     """Whether the server regards itself as removed."""
     has_ticket: bool = False
     """Whether this sidecar has an open alert. Without a report, the others can't learn which one."""
+    lacks_volume: bool = False
+    """Whether the server does not use the volume that had its data."""
 
     @property
     def is_sealed(self) -> bool:
