@@ -190,7 +190,7 @@ def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
     if forbidding := next(filter(_forbids_other_restarts, problems), None):
         yield f"{asked.worded(forbidding).title} {_REPAIR_FIRST}"
     elif writes.probes.fail:
-        yield f"The write probes fail through most servers. {_FIND_CAUSE}"
+        yield f"Writes fail through most servers. {_FIND_CAUSE}"
     elif writes.probes.suspected_since is not None:
         yield f"No write probe works, so writes may be blocked. {_FIND_CAUSE}"
     elif writes.inference.work and writes.probes.lack_quick_write and not writes.work:

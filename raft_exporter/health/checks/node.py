@@ -309,8 +309,8 @@ DISK_FULL_SOON: Final = HealthCheck(
 
 
 REPAIR_SEAL: Final = (
-    "Restore access to the KMS, HSM or transit server. New credentials need a restart: if all voters work, "
-    "restart one standby without a yes. Continue only after it has unsealed, with the active server last."
+    "Restore access to the seal. New credentials need a restart: if all voters work, restart one standby "
+    "without a yes. Restart the next server only after that one has unsealed."
 )
 
 SEAL_FAILING: Final = HealthCheck(
