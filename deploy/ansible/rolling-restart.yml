@@ -1,5 +1,6 @@
 ---
-# Restarts the servers one at a time, the leader last. It stops if a restart does not become safe in time.
+# Restarts the servers one at a time, the leader last. It fails if a restart does not become safe in time,
+# or if a server does not return.
 # It never unseals: without auto-unseal, unseal each server while the playbook waits.
 - name: Find the leaders
   hosts: "{{ raft_exporter_hosts | default('raft_servers') }}"
@@ -71,7 +72,6 @@
   gather_facts: false
   become: true
   tasks:
-    # The answer is yes on each host only if all servers have caught up.
-    - name: Wait until all servers are back
-      ansible.builtin.command: raft-exporter safe-to-restart --wait {{ raft_exporter_restart_wait | default('10m') }}
+    - name: Wait until each server is back
+      ansible.builtin.command: raft-exporter safe-to-restart --back --wait {{ raft_exporter_restart_wait | default('10m') }}
       changed_when: false

@@ -18,6 +18,7 @@ from raft_exporter.cli.restarted_servers import (
     restarts_of,
     restarts_of_all_members,
 )
+from raft_exporter.cli.returned_servers import return_advice
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice_of_urls
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.advice.restart import RestartAdvice
@@ -30,6 +31,8 @@ _CONFIRMED_AFTER: Final = 2.0
 
 A member that has just stopped is not detected immediately.
 """
+_BACK_AFTER: Final = 10.0
+"""Seconds for which servers must stay back. A server with a wrong setting can start, and then exit."""
 
 _INTERVAL: Final = 0.5
 _NUMBER: Final = re.compile(
@@ -54,9 +57,15 @@ _NUMBER: Final = re.compile(
     help="Print only which of these MEMBERs to restart next. The leader comes last, unless it blocks "
     "writes: then it comes first. Without a MEMBER, choose from all members and print the id.",
 )
+@click.option(
+    "--back",
+    is_flag=True,
+    help="Check instead that these MEMBERs are back after their restarts: each works, and could be restarted "
+    "again, and the cluster has all its voters.",
+)
 @with_choice_of_urls
 def safe_to_restart(
-    sidecars: SidecarChoice, members: tuple[str, ...], *, patience: float, choose: bool
+    sidecars: SidecarChoice, members: tuple[str, ...], *, patience: float, choose: bool, back: bool
 ) -> None:
     """Check that a server can be restarted safely.
 
@@ -65,7 +74,9 @@ def safe_to_restart(
     not safe now, and the output says why. All other voters must be online, and their logs known and up to
     date. With seven or more voters, a restart can be safe although another voter is down.
     """
-    if len(members) > 1 and not choose:
+    if choose and back:
+        raise click.UsageError("expected --next or --back, not both")
+    if len(members) > 1 and not (choose or back):
         raise click.UsageError("expected one MEMBER, or --next")
     if not members and not choose:
         sidecars.forget_spare_urls()
@@ -78,7 +89,13 @@ def safe_to_restart(
         return idle.wake(next_advice(restarts_of(sidecars, members or [THIS_NODE])))
 
     starting = (each.first_seconds_left() for each in sidecars.all().values())
-    advice = wait_until_safe(ask, max(patience, *starting))
+    patience = max(patience, *starting)
+    if back:
+        _show_return(
+            wait_until_safe(lambda: idle.wake(return_advice(sidecars, members)), patience, _BACK_AFTER)
+        )
+        return
+    advice = wait_until_safe(ask, patience)
     if choose and are_safe(advice.values()):
         show(_of_first_system(advice).id)
         for unchecked in filter(None, (each.unchecked for each in advice.values())):
@@ -87,6 +104,15 @@ def safe_to_restart(
     Terminal().show(*described(advice))
     if not are_safe(advice.values()):
         sys.exit(1)
+
+
+def _show_return(advice: Mapping[str, RestartAdvice]) -> None:
+    if are_safe(advice.values()):
+        show("The restart is complete.")
+        return
+    lines = "The restart is not complete:", *(f"- {each}" for each in _obstacles(advice))
+    Terminal().show(*map(Paragraph, lines))
+    sys.exit(1)
 
 
 def are_safe(advice: Iterable[RestartAdvice]) -> bool:
@@ -145,8 +171,10 @@ def _of_first_system(advice: Mapping[str, RestartAdvice]) -> RestartAdvice:
     return next(iter(advice.values()))
 
 
-def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float) -> dict[str, RestartAdvice]:
-    """Call ``ask`` until the restart has been safe for ``_CONFIRMED_AFTER`` seconds, and return its advice.
+def wait_until_safe(
+    ask: Callable[[], dict[str, RestartAdvice]], patience: float, confirmed_after: float = _CONFIRMED_AFTER
+) -> dict[str, RestartAdvice]:
+    """Call ``ask`` until the restart has been safe for ``confirmed_after`` seconds, and return its advice.
 
     After ``patience`` seconds, return a refusal instead. Meanwhile, print to standard error what the command
     is waiting for: each reason when it appears, or changes in more than a number.
@@ -171,7 +199,7 @@ def wait_until_safe(ask: Callable[[], dict[str, RestartAdvice]], patience: float
                     return advice
             elif ids != chosen:
                 chosen, safe_since = ids, now
-            elif now - safe_since >= _CONFIRMED_AFTER:
+            elif now - safe_since >= confirmed_after:
                 return advice
         present = {_NUMBER.sub("#", each): each for each in obstacles}
         if new := [text for key, text in present.items() if key not in shown]:

@@ -65,6 +65,9 @@ def _serve(exam, lines):
         for line in lines:
             exam.timeline.note(f"script: {line}")
             words = line.split()
+            if line.strip() == "The restart is complete.":
+                refusal = None  # the wait for the last server refuses no restart
+                continue
             if words[:1] != ["ssh"]:
                 refusal = refusal or Span("", time.time())
                 refusal.name = line.strip()

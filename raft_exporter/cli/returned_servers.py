@@ -1,0 +1,76 @@
+"""Decides whether restarted servers are back, for ``safe-to-restart --back``.
+
+A yes for the next restart does not prove that. The restart of a dead server is a repair, and gets a yes. And
+seven voters can spare one, so the others get a yes too.
+"""
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from raft_exporter.cli.restarted_servers import THIS_NODE, RestartedServer, restarts_of
+from raft_exporter.cli.sidecar_options import SidecarChoice
+from raft_exporter.cluster.states import State
+from raft_exporter.health.advice.restart import RestartAdvice
+from raft_exporter.health.voters.standing import Standing
+from raft_exporter.runtime.errors import ClientError, UnknownMemberError
+from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.member_lookup import find_members
+
+
+def return_advice(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, RestartAdvice]:
+    """Return one advice for each system. It is ``safe`` if all the named servers are back.
+
+    A server is back if it works, and could be restarted again. That includes its proofs, and excludes a fault
+    that the restart has caused, such as lost data.
+    """
+    views = {system: client.cluster() for system, client in sidecars.all().items()}
+    answers: dict[str, list[RestartAdvice]] = {system: [] for system in views}
+    try:
+        for servers in restarts_of(sidecars, names or [THIS_NODE]).values():
+            for system, server in servers.items():
+                answers[system].append(_advice(server, views[system]))
+    except UnknownMemberError as error:  # the autopilot removes a server that is away, and it can join again
+        raise ClientError(str(error)) from error
+    return {system: _together(answers[system], view) for system, view in views.items()}
+
+
+def _advice(server: RestartedServer, view: ClusterView) -> RestartAdvice:
+    advice = server.advice()
+    reasons = [reason for peer in server.peers for reason in _why_not_back(view, peer or advice.id)]
+    if advice.repair and not reasons:
+        reasons = [f"{advice.name} needs a repair. Run raft-exporter health."]
+    return replace(advice, safe=False, reasons=tuple(reasons)) if reasons else advice
+
+
+def _why_not_back(view: ClusterView, peer: str) -> Iterator[str]:
+    members = find_members(view.members, peer)
+    if not members:
+        yield f"{peer} is not a member."
+    for member in members:
+        override = member.override or member.muted_by
+        if member.removed:
+            yield f"The cluster has removed {member.name}."
+        elif member.standing not in {Standing.COUNTS, None} and member.cause:
+            yield f"{member.name} {member.cause}."
+        elif member.judged_state is not State.ONLINE:
+            yield f"{member.name} is {member.judged_state}."
+        elif override and override.until_online:  # its host may not have begun to shut down yet
+            yield f"The maintenance of {member.name} has not ended. It ends about 20 s after the restart."
+
+
+def _together(answers: Sequence[RestartAdvice], view: ClusterView) -> RestartAdvice:
+    """Return the answer of one system. A voter that has joined again is missing until it votes."""
+    reasons = [reason for each in answers for reason in each.reasons]
+    voters, expected = view.quorum.voters or 0, view.quorum.expected_voters or 0
+    if voters < expected:
+        reasons.append(f"The cluster has {voters} of {expected} expected voters.")
+    return RestartAdvice(
+        id="",
+        name="",
+        safe=not reasons and all(each.safe for each in answers),
+        reasons=tuple(dict.fromkeys(reasons)),
+        leader=False,
+        away_seconds=None,
+        needs_write=any(each.needs_write for each in answers),
+    )
