@@ -20,6 +20,7 @@ from raft_exporter.cli.restarted_servers import THIS_NODE, ServersBySystem, rest
 from raft_exporter.cli.safe_to_restart import are_safe, described, named, wait_until_safe
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice_of_urls
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.cluster.held_stops import stop_note, with_note, without_note
 from raft_exporter.cluster.override import IGNORE, MAX_SECONDS
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.health.advice.restart import RestartAdvice
@@ -34,12 +35,46 @@ _STOP_SIGNALS: Final = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 _RESERVED_WITHIN: Final = 10.0
 """Seconds that the sidecars get to agree on which member restarts next, even if ``--wait`` is shorter."""
 _INTERVAL: Final = 0.25
+_SYSTEMD: Final = "systemd"
+"""The author of the maintenances of raft-stop-in-turn@.service."""
 
 _whole_host_option: Final = click.option(
     "--whole-host",
     is_flag=True,
     help="Cover the servers of all sidecars on this host, as for a reboot.",
 )
+
+
+class _Request(NamedTuple):
+    """A maintenance that waits up to ``patience`` seconds for its turn, and then mutes for ``seconds``."""
+
+    patience: float
+    seconds: float
+    author: str
+    reason: str
+    note: str = ""
+    """The note about a held stop. The override has it only during the wait."""
+    refusal: str = "not safe in time"
+    """What the event log says if the maintenance gets no turn."""
+
+
+class _Previous(NamedTuple):
+    """An override that a command replaces while it waits, and the monotonic time at which it would end."""
+
+    override: ActiveOverride
+    end: float
+
+    def lasts(self, seconds: float) -> bool:
+        """Return whether the override has more than ``seconds`` left."""
+        return self.end - time.monotonic() > seconds
+
+    def set_again(self, client: SidecarClient, note: str = "") -> ActiveOverride:
+        """Put the override back for the time that it has left, with a ``note`` after its reason."""
+        old, left = self.override, self.end - time.monotonic()
+        reason, until_online = with_note(without_note(old.reason), note), bool(old.until_online)
+        return client.set_override(
+            old.peer, old.state, left, old.author, reason, until_online=until_online
+        ).override
 
 
 class _Turn(NamedTuple):
@@ -52,6 +87,7 @@ class _Turn(NamedTuple):
     peer: str
     override: ActiveOverride
     is_own: bool
+    previous: _Previous | None = None
 
 
 @click.group()
@@ -70,7 +106,7 @@ def maintenance() -> None:
     type=Duration(maximum=MAX_SECONDS),
     default="30m",
     show_default=True,
-    help="Longest time that the alerts stay muted, in addition to --wait.",
+    help="Longest time that the alerts stay muted after the wait.",
 )
 @click.option(
     "--wait",
@@ -121,15 +157,13 @@ def start(
         return {system: each for system, each in servers.items() if system and system not in clients}
 
     idle = IdleClusters(sidecars.all() | clients)
-    turns, advice = _take_turns(
-        clients, member, agreeing, patience, seconds, idle=idle, author=author, reason=reason
-    )
+    turns, advice = _take_turns(clients, member, agreeing, _Request(patience, seconds, author, reason), idle)
     terminal = Terminal()
     if not are_safe(advice.values()):
         terminal.show(*described(advice))
         sys.exit(1)
     for system, turn in turns.items():
-        terminal.show(*described({system: advice[system]}), Paragraph(_muted(turn.override, own=turn.is_own)))
+        terminal.show(*described({system: advice[system]}), Paragraph(_muted(turn.override)))
         _warn_if_local(turn.client, advice[system], turn.override)
     for system in (each for each in advice if each not in turns):
         name = named(advice[system], system)
@@ -182,27 +216,26 @@ def after_start(unit: str) -> None:
 
     A small Consul server needs less than a second. Its turn would then last until the maintenance expires.
     """
-    author, reason = _texts_for(unit)
     on_host = SidecarChoice(None, None, TlsConfig()).all(with_copies=True)
     for client in orderly_stop.sidecars_of([unit], on_host).values():
         with suppress(ClientError):
             view = client.cluster()
             override = _override_of(client, view.node.id or "")
-            if override is None or (override.author, override.reason) != (author, reason):
+            if override is None or override.author != _SYSTEMD or _is_waiting_stop(override):
                 continue
             is_unnoticed = orderly_stop.stays_online(client, (view.at or time.time()) - override.set_at)
-            if is_unnoticed and _is_active(client, override.peer, override, (author, reason)):
-                client.clear_override(override.peer, author, "the server is back")
+            if is_unnoticed and _is_active(client, override):
+                client.clear_override(override.peer, _SYSTEMD, "the server is back")
 
 
-def _texts_for(unit: str) -> tuple[str, str]:
-    """Return the author and the reason of the maintenance for the stop of a unit."""
-    return "systemd", f"stop of {unit}"
+def _is_waiting_stop(override: ActiveOverride) -> bool:
+    """Return whether an override is that of a stop by systemd which still waits for its turn."""
+    return override.author == _SYSTEMD and without_note(override.reason) != override.reason
 
 
 def _wait_before_stop(unit: str, seconds: float, patience: float) -> None:
-    stopping = orderly_stop.stopping_units()
-    if unit not in stopping:
+    jobs = orderly_stop.stop_jobs()
+    if unit not in jobs.ids:
         raise NoTurnNeededError("systemd is not stopping it")
     on_host = SidecarChoice(None, None, TlsConfig()).all(with_copies=True)
     own = orderly_stop.sidecars_of([unit], on_host)
@@ -213,37 +246,44 @@ def _wait_before_stop(unit: str, seconds: float, patience: float) -> None:
     # hosts could each stop one server, and wait for the other host's return.
     needs_turn = {
         system: client
-        for system, client in orderly_stop.sidecars_of(stopping, on_host).items()
+        for system, client in orderly_stop.sidecars_of(jobs.ids, on_host).items()
         if not (reasons[system] if system in own else orderly_stop.why_no_turn(client))
     }
     clients = needs_turn or own
-    show(f"{unit} waits for its turn. To stop it at once: systemctl kill raft-stop-in-turn@{unit}")
-    orderly_stop.let_followers_go_first(next(iter(clients.values())))
-    watch = orderly_stop.TurnWatch(own.values())
+    first = next(iter(clients.values()))
+    orderly_stop.let_followers_go_first(first)
+    deadline, end = (first.cluster().at or time.time()) + patience, time.monotonic() + patience
+    while unit in jobs.ids:
+        show(f"{unit} waits for its turn, and stops at {local_time(deadline)} at the latest.")
+        if jobs.to_cancel:
+            show(f"To cancel the stop: systemctl cancel {jobs.to_cancel}")
+            show(f"To stop it at once: systemctl kill raft-stop-in-turn@{unit}")
+        left, note = max(end - time.monotonic(), 0.0), stop_note(deadline, jobs.to_cancel)
+        request = _Request(left, seconds, _SYSTEMD, f"stop of {unit}", note, "it stops without its turn")
+        try:
+            _hold_stop(unit, clients, orderly_stop.TurnWatch(own.values(), unit, jobs), request)
+        except orderly_stop.JobChangedError as change:
+            jobs = change.jobs
+        else:
+            return
+    orderly_stop.guard_next_stop(unit)
+    raise NoTurnNeededError("the stop was cancelled")
 
+
+def _hold_stop(
+    unit: str, clients: Mapping[str, SidecarClient], watch: orderly_stop.TurnWatch, request: _Request
+) -> None:
     def no_others() -> ServersBySystem:
         watch.check()
         return {}
 
-    author, reason = _texts_for(unit)
-    turns, advice = _take_turns(
-        clients,
-        THIS_NODE,
-        no_others,
-        patience,
-        seconds,
-        idle=IdleClusters(clients),
-        author=author,
-        reason=reason,
-    )
+    turns, advice = _take_turns(clients, THIS_NODE, no_others, request, IdleClusters(clients))
     Terminal().show(*described(advice))
     if not are_safe(advice.values()):
         show(f"raft-exporter: warning: the wait has ended, so {unit} stops without its turn", err=True)
         return
-    # The rest of the wait must not delay the page about a server that does not return.
-    for turn in (each for system, each in turns.items() if system in own and each.is_own):
-        shorter = turn.client.set_override(turn.peer, IGNORE, seconds, author, reason, until_online=True)
-        describe_sharing(turn.client, shorter.override)
+    for turn in turns.values():
+        describe_sharing(turn.client, turn.override)  # the host may be off in a moment
 
 
 def _end(client: SidecarClient, system: str, member: str, reason: str | None, author: str) -> None:
@@ -270,12 +310,8 @@ def _take_turns(
     clients: Mapping[str, SidecarClient],
     member: str,
     agreeing: Callable[[], ServersBySystem],
-    patience: float,
-    seconds: float,
-    *,
+    request: _Request,
     idle: IdleClusters,
-    author: str,
-    reason: str,
 ) -> tuple[dict[str, _Turn], dict[str, RestartAdvice]]:
     """Start a maintenance in each system, and wait for its turn. After a refusal, none of them remains."""
     began = time.monotonic()
@@ -284,51 +320,84 @@ def _take_turns(
         # Reserve the restart in one system after the other, in the same order on each host. Otherwise, two
         # hosts could each hold one reservation, and wait for the other.
         for system, client in clients.items():
-            left = max(patience - (time.monotonic() - began), 0.0) if turns else patience
-            turns[system] = _queue(client, member, patience + seconds, undo, author=author, reason=reason)
+            left = max(request.patience - (time.monotonic() - began), 0.0) if turns else request.patience
+            turns[system] = _queue(client, member, request, undo)
             advice = _wait_for_turns(turns, agreeing, left, idle)
             if not are_safe(advice.values()):
-                break
-        else:
-            undo.pop_all()
+                return turns, advice
+        turns = {system: _without_wait(turn, request) for system, turn in turns.items()}
+        undo.pop_all()
     return turns, advice
 
 
-def _queue(
-    client: SidecarClient, member: str, seconds: float, undo: ExitStack, *, author: str, reason: str
-) -> _Turn:
+def _queue(client: SidecarClient, member: str, request: _Request, undo: ExitStack) -> _Turn:
     """Start the maintenance of a member: set the override that mutes it and asks for the reservation.
 
-    An existing override that lasts at least ``seconds`` is used instead. ``undo`` gets a callback that takes
-    the new override back.
+    An existing override that outlasts the request is used instead, because it does the same. It only gets the
+    request's note. ``undo`` gets a callback that takes the change back.
     """
-    peer = client.restart_advice(member).id
-    previous = _override_of(client, peer)
-    if previous is not None and previous.expires_in_seconds >= seconds:
-        # The existing override mutes the alerts and reserves the restart, as a new one would. So keep it.
-        return _Turn(client, peer, previous, is_own=False)
+    peer, seconds = client.restart_advice(member).id, request.patience + request.seconds
+    found = _override_of(client, peer)
+    # In a reboot, the units of two servers ask for the same turns. Neither brings back the other's request.
+    previous = None
+    if found and not _is_waiting_stop(found):
+        previous = _Previous(found, time.monotonic() + found.expires_in_seconds)
+    longer = previous if previous and previous.lasts(seconds) else None
+    if longer and not request.note:
+        return _Turn(client, peer, longer.override, is_own=False)
     _interrupt_on_signals()
-    began, own = time.monotonic(), None
+    author = longer.override.author if longer else request.author
+    reason = with_note(without_note(longer.override.reason) if longer else request.reason, request.note)
+    own: ActiveOverride | None = None
 
-    @undo.callback
-    def take_back() -> None:
-        if _is_active(client, peer, own, (author, reason)):
-            _restore(client, peer, previous, time.monotonic() - began, author)
+    @undo.push
+    def take_back(_: object, error: BaseException | None, __: object) -> None:
+        # If the sidecar's answer was lost, only the texts show which override this command has set.
+        if not (_is_active(client, own) if own else _texts_of(client, peer) == (author, reason)):
+            return
+        if previous and previous.lasts(0.0):
+            previous.set_again(client)
+        else:
+            why = str(error) if isinstance(error, NoTurnNeededError) else request.refusal
+            client.clear_override(peer, request.author, why)
 
-    own = client.set_override(peer, IGNORE, seconds, author, reason, until_online=True).override
-    return _Turn(client, peer, own, is_own=True)
+    if longer:
+        own = longer.set_again(client, request.note)
+    else:
+        own = client.set_override(peer, IGNORE, seconds, author, reason, until_online=True).override
+    return _Turn(client, peer, own, is_own=True, previous=previous)
+
+
+def _without_wait(turn: _Turn, request: _Request) -> _Turn:
+    """Shorten the override of a member whose turn has come, and return the turn with the new override.
+
+    The rest of the wait must not delay the page about a server that does not return. A person's override is
+    never shortened.
+    """
+    client = turn.client
+    if not turn.is_own:
+        return turn
+    if not _is_active(client, turn.override):
+        return turn._replace(override=_override_of(client, turn.peer) or turn.override)
+    if turn.previous and turn.previous.lasts(request.seconds):
+        return turn._replace(override=turn.previous.set_again(client))
+    answer = client.set_override(
+        turn.peer, IGNORE, request.seconds, request.author, request.reason, until_online=True
+    )
+    return turn._replace(override=answer.override)
 
 
 def _warn_if_local(client: SidecarClient, advice: RestartAdvice, override: ActiveOverride) -> None:
     """Warn if the other sidecars have not reserved the restart, or have not received the override.
 
-    A host whose sidecar lacks the override can't end the maintenance.
+    A host whose sidecar lacks the override can't end the maintenance. The override has only just been set, so
+    this waits for the others: the host may be off in a moment.
     """
     if advice.not_reserved:
         show(f"raft-exporter: warning: {advice.not_reserved}", err=True)
         return
     with suppress(ClientError):
-        is_shared, where = describe_sharing(client, override, patience=0.0)
+        is_shared, where = describe_sharing(client, override)
         if not is_shared:
             show(f"raft-exporter: warning: the other hosts can't end this maintenance. {where}", err=True)
 
@@ -370,37 +439,21 @@ def _override_of(client: SidecarClient, peer: str) -> ActiveOverride | None:
     return next((each for each in client.overrides().overrides if each.peer == peer), None)
 
 
-def _is_active(client: SidecarClient, peer: str, own: ActiveOverride | None, texts: tuple[str, str]) -> bool:
-    """Return whether the override that this command has set is still the member's active one.
+def _is_active(client: SidecarClient, override: ActiveOverride) -> bool:
+    """Return whether an override is still the active one of its member."""
+    active = _override_of(client, override.peer)
+    return active is not None and active.set_at == override.set_at
 
-    ``own`` is that override, as the sidecar returned it. It is None if the sidecar did not answer the
-    request. The override is then recognized by its author and its reason, which are in ``texts``.
-    """
+
+def _texts_of(client: SidecarClient, peer: str) -> tuple[str, str] | None:
+    """Return the author and the reason of a member's override. None if it has no override."""
     active = _override_of(client, peer)
-    if active is None:
-        return False
-    return (active.author, active.reason) == texts if own is None else active.set_at == own.set_at
+    return (active.author, active.reason) if active else None
 
 
-def _restore(
-    client: SidecarClient, peer: str, previous: ActiveOverride | None, waited: float, author: str
-) -> None:
-    """Put back the ``previous`` override that the maintenance has replaced, for the time that it has left.
-
-    If there was none, or it has expired after ``waited`` seconds, just clear the maintenance.
-    """
-    if previous is None or previous.expires_in_seconds <= waited:
-        client.clear_override(peer, author, "not safe in time")
-        return
-    left, until_online = previous.expires_in_seconds - waited, bool(previous.until_online)
-    client.set_override(
-        peer, previous.state, left, previous.author, previous.reason, until_online=until_online
-    )
-
-
-def _muted(override: ActiveOverride, *, own: bool) -> str:
+def _muted(override: ActiveOverride) -> str:
     until = local_time(override.expires_at)
-    if own or override.until_online:
+    if override.until_online:
         return f"Its alerts are muted until it is back, or until {until} at the latest."
     return f"Its alerts are muted until {until} by {override.author}: {override.reason}"
 

@@ -7,7 +7,7 @@ any other situation, the stop may be a part of the repair.
 import re
 import time
 from collections.abc import Collection, Mapping
-from typing import Final
+from typing import Final, NamedTuple
 
 from raft_exporter.cli.diagnosis.programs import ProgramOutput
 from raft_exporter.cli.restarted_servers import THIS_NODE
@@ -29,11 +29,37 @@ _FEWEST_VOTERS: Final = 3
 _ABOUT_DATA: Final = {DATA_LOST.name, TWO_CLUSTERS.name}
 
 
-def stopping_units() -> set[str]:
-    """Return the servers' units that systemd is about to stop, and whose stop still waits for a turn."""
-    jobs = ProgramOutput("systemctl", "list-jobs", "--full", "--no-legend", timeout=30.0).text()
-    units = set(re.findall(r"(?m)^\s*\d+\s+(\S+)\.service\s+(?:stop|restart|try-restart)\s", jobs))
-    return {unit for unit in units if f"raft-stop-in-turn@{unit}" in units}
+class StopJobs(NamedTuple):
+    """The jobs with which systemd stops servers that still wait for their turn."""
+
+    ids: Mapping[str, str]
+    """The id of each job, by the server's unit."""
+    is_shutdown: bool = False
+    is_complete: bool = True
+    """Whether systemd has answered. It does not while it re-executes itself, as in an upgrade."""
+
+    @property
+    def to_cancel(self) -> str:
+        """The arguments for ``systemctl cancel``. Empty in a shutdown, which has already ended the logins."""
+        return "" if self.is_shutdown else " ".join(self.ids.values())
+
+
+def stop_jobs() -> StopJobs:
+    """Ask systemd which servers it is about to stop."""
+    jobs = ProgramOutput("systemctl", "list-jobs", "--full", timeout=30.0).text()
+    stops = re.findall(r"(?m)^\s*(\d+)\s+(\S+)\.service\s+(?:stop|restart|try-restart)\s", jobs)
+    return StopJobs(
+        {unit: job for job, unit in stops if f" raft-stop-in-turn@{unit}.service " in jobs},
+        is_shutdown=bool(re.search(r"\sshutdown\.target\s+start\s", jobs)),
+        is_complete=bool(re.search(r"jobs (?:listed|running)\.", jobs)),
+    )
+
+
+def guard_next_stop(unit: str) -> None:
+    """Start the delaying unit again after a cancelled stop. Its own stop goes on, and would turn it off."""
+    ProgramOutput(
+        "systemctl", "start", "--no-block", f"raft-stop-in-turn@{unit}.service", timeout=30.0
+    ).text()
 
 
 def sidecars_of(units: Collection[str], clients: Mapping[str, SidecarClient]) -> dict[str, SidecarClient]:
@@ -101,15 +127,30 @@ def stays_online(client: SidecarClient, since: float) -> bool:
         time.sleep(1.0)
 
 
-class TurnWatch:
-    """Watches whether the servers of ``clients`` still need a turn while they wait for it."""
+class JobChangedError(NoTurnNeededError):
+    """The job of a stop was cancelled, or another one has replaced it, as in a reboot after a restart."""
 
-    def __init__(self, clients: Collection[SidecarClient]) -> None:
-        self._clients = clients
+    def __init__(self, unit: str, jobs: StopJobs) -> None:
+        super().__init__(f"the stop was {'replaced' if unit in jobs.ids else 'cancelled'}")
+        self.jobs = jobs
+
+
+class TurnWatch:
+    """Watches whether the servers of ``clients`` still need a turn, while the stop of ``unit`` waits."""
+
+    def __init__(self, clients: Collection[SidecarClient], unit: str, jobs: StopJobs) -> None:
+        self._clients, self._unit = clients, unit
+        self._job = jobs.ids[unit], jobs.is_shutdown
         self._needed_at = time.monotonic()
 
     def check(self) -> None:
-        """Raise NoTurnNeededError if none of the servers has needed a turn for ``_LASTING`` seconds."""
+        """Raise NoTurnNeededError if none of the servers has needed a turn for ``_LASTING`` seconds.
+
+        Raise JobChangedError at once if the unit's job has changed.
+        """
+        jobs = stop_jobs()
+        if jobs.is_complete and (jobs.ids.get(self._unit), jobs.is_shutdown) != self._job:
+            raise JobChangedError(self._unit, jobs)
         reasons = [*map(why_no_turn, self._clients)]
         if not all(reasons):
             self._needed_at = time.monotonic()

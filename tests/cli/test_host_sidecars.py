@@ -12,6 +12,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter import config
+from raft_exporter.cli import orderly_stop
 from raft_exporter.cli.flags import with_flags, with_unit_files
 from raft_exporter.cluster.states import State
 from raft_exporter.config.web_file import WebSettings
@@ -545,6 +546,32 @@ def test_only_an_instance_gets_files_that_are_not_configured(
 def test_a_stop_takes_the_turn_of_each_system_that_stops_with_it(
     both, restart_clock, monkeypatch, stopping, muted
 ):
-    monkeypatch.setattr("raft_exporter.cli.orderly_stop.stopping_units", lambda: stopping)
+    monkeypatch.setattr(
+        orderly_stop, "stop_jobs", lambda: orderly_stop.StopJobs(dict.fromkeys(stopping, "71"))
+    )
     run("maintenance", "before-stop", "consul", "--wait", "10m", "--for", "5m")
     assert [each.muted() for each in both] == [["n1"], muted]
+
+
+def test_a_stop_keeps_waiting_while_one_of_its_servers_needs_a_turn(both, restart_clock, monkeypatch):
+    """A unit that is named after no system stands for all servers of the host."""
+    monkeypatch.setattr(orderly_stop, "stop_jobs", lambda: orderly_stop.StopJobs({"servers": "71"}))
+    consul, nomad = both
+    consul.reasons = ("n3 is offline.",)
+    nomad.view = replace(nomad.view, quorum=replace(nomad.view.quorum, lost=True))
+    monkeypatch.setattr("raft_exporter.web.client.SidecarClient.first_seconds_left", lambda _: 0.0)
+    run("maintenance", "before-stop", "servers", "--wait", "20s", "--for", "5m")
+    assert restart_clock.now == 120.0
+
+
+def test_a_host_is_back_only_if_each_of_its_servers_is(named):
+    _, nomad = named
+    assert printed("safe-to-restart", "--back", "n1", "n2") == "The restart is complete.\n"
+    n1, n2, *others = nomad.view.members
+    nomad.view = replace(nomad.view, members=(n1, replace(n2, removed=True), *others))
+    nomad.view = replace(nomad.view, quorum=replace(nomad.view.quorum, voters=3, expected_voters=4))
+    result = run("safe-to-restart", "--back", "n1", "n2")
+    assert (result.exit_code, "- nomad: The cluster has 3 of 4 expected voters." in result.stdout) == (
+        1,
+        True,
+    )

@@ -56,12 +56,12 @@ def by_bob(duration):
     run("override", "set", "n2", "offline", "--for", duration, "--reason", "disk", "--author", "bob")
 
 
-def test_it_mutes_the_alerts_until_the_member_is_back(sidecar, clock):
+def test_it_mutes_the_alerts_until_the_member_is_back_and_an_unused_wait_adds_nothing(sidecar, clock):
     assert printed(*START).splitlines() == [
         "n2 can be restarted now.",
-        f"Its alerts are muted until it is back, or until {local_time(AT + 1500)} at the latest.",
+        f"Its alerts are muted until it is back, or until {local_time(AT + 1200)} at the latest.",
     ]
-    assert active(sidecar) == [("ignore", "ann", "maintenance", 1500, True)]
+    assert active(sidecar) == [("ignore", "ann", "maintenance", 1200, True)]
 
 
 def test_it_mutes_nothing_if_a_restart_is_not_safe_in_time(sidecar, clock, reasons):
@@ -99,6 +99,25 @@ def test_a_longer_override_stays_as_it_is(sidecar, clock, reasons, against):
     assert (f"muted until {local_time(AT + 7200)} by bob: disk" in result.stdout) is not bool(against)
     assert "n2 is not in maintenance" in printed("maintenance", "end", "n2", "--author", "ann")
     assert active(sidecar) == [("offline", "bob", "disk", 7200, False)]
+
+
+def test_an_override_that_outlasts_the_wait_is_not_even_set_again(sidecar, clock):
+    by_bob("2h")
+    before = sidecar.overrides.active()
+    printed(*START)
+    assert sidecar.overrides.active() == before
+
+
+def test_an_override_that_outlasts_the_maintenance_but_not_the_wait_is_not_shortened(sidecar, clock):
+    by_bob("22m")
+    assert "by bob: disk" in printed(*START)
+    assert active(sidecar) == [("offline", "bob", "disk", 1318, False)]
+
+
+def test_a_change_during_the_wait_stays_after_a_yes(sidecar, clock):
+    clock.at = [(1.0, lambda: sidecar.overrides.set("n2", "offline", 60, "bob", "disk"))]
+    assert "by bob: disk" in printed(*START)
+    assert active(sidecar) == [("offline", "bob", "disk", 60, False)]
 
 
 @pytest.mark.parametrize(("duration", "left"), [("10s", [("offline", "bob", "disk", 8, False)]), ("1s", [])])

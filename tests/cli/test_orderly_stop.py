@@ -19,6 +19,11 @@ JOBS = """\
  71 consul.service                   restart waiting
  72 raft-stop-in-turn@consul.service restart running
 """
+REBOOT = """\
+ 80 shutdown.target                  start waiting
+ 81 consul.service                   stop  waiting
+ 82 raft-stop-in-turn@consul.service stop  running
+"""
 NO_LEADER = replace(offline_check("n2"), check="no_leader")
 
 
@@ -29,12 +34,17 @@ def clock(restart_clock, monkeypatch):
 
 
 @pytest.fixture(autouse=True)
-def jobs(monkeypatch):
-    """The lines of ``systemctl list-jobs``."""
-    jobs = [JOBS]
-    output = SimpleNamespace(text=lambda: "".join(jobs))
-    monkeypatch.setattr(orderly_stop, "ProgramOutput", lambda *_, **__: output)
-    return jobs
+def systemd(monkeypatch):
+    """Its ``jobs`` are the lines of ``systemctl list-jobs``, or None if it does not answer."""
+    systemd = SimpleNamespace(jobs=JOBS, started=[])
+
+    def systemctl(_, verb, *arguments, **__):
+        systemd.started += arguments[-1:] if verb == "start" else ()
+        listed = "" if systemd.jobs is None else f"{systemd.jobs}\n2 jobs listed.\n"
+        return SimpleNamespace(text=lambda: listed)
+
+    monkeypatch.setattr(orderly_stop, "ProgramOutput", systemctl)
+    return systemd
 
 
 @pytest.fixture(autouse=True)
@@ -119,8 +129,8 @@ def test_a_host_whose_sidecar_is_down_does_not_wait(clock, monkeypatch, tmp_path
     assert waited(clock) == 0.0
 
 
-def test_the_stop_of_the_unit_alone_starts_no_maintenance(sidecar, clock, jobs):
-    jobs[:] = JOBS.splitlines()[1:]
+def test_the_stop_of_the_unit_alone_starts_no_maintenance(sidecar, clock, systemd):
+    systemd.jobs = JOBS.splitlines()[1]
     assert (waited(clock), [*sidecar.overrides.entries()]) == (0.0, [])
 
 
@@ -175,3 +185,80 @@ def test_a_restart_that_no_sidecar_has_noticed_passes_the_turn_on(
     change(sidecar, "own", since_seconds=online_for)
     assert run("maintenance", "after-start", "consul").exit_code == 0
     assert (clock.now - 100.0, not [*sidecar.overrides.active()]) == (waits, is_ended)
+
+
+def reasons(sidecar):
+    return [each.reason for each in sidecar.overrides.active()]
+
+
+def note_reasons(sidecar, clock, *seconds):
+    """Return a list that gets the reasons of the overrides at these times. The sidecar's time is 22:13:20."""
+    sidecar.view, seen = replace(sidecar.view, at=AT), []
+    notes = [(each, lambda: seen.extend(reasons(sidecar))) for each in seconds]
+    clock.at = sorted([*clock.at, *notes], key=lambda call: call[0])
+    return seen
+
+
+@pytest.mark.parametrize(("jobs", "how"), [(JOBS, "job 71"), (REBOOT, "shutdown")], ids=["restart", "reboot"])
+def test_the_override_has_the_deadline_and_the_job_only_during_the_wait(
+    sidecar, clock, facts, systemd, *, jobs, how
+):
+    systemd.jobs, clock.at = jobs, [(5.0, lambda: facts.update(safe=True, reasons=()))]
+    seen = note_reasons(sidecar, clock, 1.0)
+    assert ("systemctl cancel 71" in run(*STOP).stdout) is (jobs == JOBS)
+    assert (seen, reasons(sidecar)) == (
+        [f"stop of consul (waits until 22:23:20 UTC, {how})"],
+        ["stop of consul"],
+    )
+
+
+def test_a_cancelled_stop_ends_its_maintenance_and_the_next_stop_waits_again(sidecar, clock, systemd):
+    clock.at = [(3.0, lambda: setattr(systemd, "jobs", JOBS.splitlines()[1]))]
+    assert waited(clock) == 3.0
+    assert [(each.cleared, each.reason) for each in sidecar.overrides.entries()] == [
+        (True, "the stop was cancelled")
+    ]
+    assert systemd.started == ["raft-stop-in-turn@consul.service"]
+
+
+def test_a_systemd_that_does_not_answer_releases_no_server(sidecar, clock, systemd):
+    clock.at = [(3.0, lambda: setattr(systemd, "jobs", None))]
+    run(*STOP, "--wait", "20s")
+    assert (clock.now, systemd.started) == (120.0, [])
+
+
+def test_a_reboot_that_replaces_a_held_restart_keeps_the_deadline(sidecar, clock, systemd):
+    clock.at = [(3.0, lambda: setattr(systemd, "jobs", REBOOT))]
+    seen = note_reasons(sidecar, clock, 5.0)
+    run(*STOP, "--wait", "20s")
+    assert (clock.now, seen) == (120.0, ["stop of consul (waits until 22:13:40 UTC, shutdown)"])
+
+
+@pytest.mark.parametrize(("minutes", "gets_turn"), [(120, True), (120, False), (10, True)])
+def test_a_stop_never_shortens_the_override_of_a_person(sidecar, clock, facts, minutes, gets_turn):
+    run("override", "set", "n1", "offline", "--for", f"{minutes}m", "--author", "bob", "--reason", "disk")
+    facts.update(safe=gets_turn)
+    seen = note_reasons(sidecar, clock, 1.0)
+    run(*STOP, "--wait", "20s" if minutes == 120 else "10m")
+    (after,) = sidecar.overrides.active()
+    assert (after.state, after.author, after.reason, after.until_online) == ("offline", "bob", "disk", False)
+    assert round(after.expires_at - AT + clock.now - 100.0) == 60 * minutes
+    assert "job 71" in seen[0]
+
+
+def test_a_stop_does_not_bring_back_the_request_of_another_unit(sidecar, clock, facts):
+    reason = "stop of nomad (waits until 22:23:20 UTC, shutdown)"
+    run("override", "set", "n1", "ignore", "--for", "14m", "--author", "systemd", "--reason", reason)
+    facts.update(safe=True, reasons=())
+    run(*STOP)
+    assert [(each.reason, round(each.expires_at - AT)) for each in sidecar.overrides.active()] == [
+        ("stop of consul", 300)
+    ]
+
+
+def test_the_start_of_a_server_leaves_a_waiting_stop_alone(sidecar, clock):
+    reason = "stop of consul (waits until 22:23:20 UTC, job 71)"
+    run("override", "set", "n1", "ignore", "--author", "systemd", "--reason", reason)
+    sidecar.view = replace(sidecar.view, at=AT + 3.0)
+    run("maintenance", "after-start", "consul")
+    assert reasons(sidecar) == [reason]

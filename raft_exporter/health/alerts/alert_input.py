@@ -7,6 +7,7 @@ from raft_exporter.cluster.evidence import Told
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import FIRST_REPORTS
 from raft_exporter.health.alerts.gravity import Gravity, told_as
+from raft_exporter.health.alerts.held_stops import with_held_stops
 from raft_exporter.health.alerts.notifications import Notices
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME, importance
@@ -43,7 +44,10 @@ class AlertInput(NamedTuple):
         writes: WriteRecord,
     ) -> AlertInput:
         """``lost`` is the ``quorum_lost`` that this sidecar suspects while its node is isolated."""
-        found = {problem.key: (problem, level) for problem, level in levels(notices, witness, lost)}
+        found = {
+            problem.key: (with_held_stops(problem, notices.held_stops), level)
+            for problem, level in levels(notices, witness, lost)
+        }
         coming = [*notices.pending, *(each for each in notices.problems if each.waits_for)]
         reported = [each for each in verdict.vote.told_besides(state.node.id) if _is_known(each, state)]
         now, problems = verdict.vote.now, sorted(found.values(), key=_urgency)

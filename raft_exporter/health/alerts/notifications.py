@@ -12,11 +12,12 @@ from collections.abc import Callable, Iterable, Sequence, Set
 from typing import Final, NamedTuple
 
 from msgspec import Struct
-from msgspec.structs import astuple, replace
+from msgspec.structs import replace
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.absences import Absences
 from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET, explaining_ticket
+from raft_exporter.health.alerts.held_stops import HeldStops, held_stops_of
 from raft_exporter.health.alerts.isolation import implied_loss, in_doubt, is_half_lost, own_name, who_is_lost
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
@@ -72,6 +73,7 @@ class Notices(Struct, frozen=True):
     problems: tuple[Problem, ...]
     pending: tuple[Problem, ...]
     suspected: tuple[Problem, ...]
+    held_stops: HeldStops | None = None
 
 
 class WhatIsWrong(NamedTuple):
@@ -137,9 +139,15 @@ def notices_of(
         problems=_with_parts([with_writes(problem, verdict, size) for problem in finished(verdict.problems)]),
         pending=tuple(with_writes(problem, verdict, size) for problem in finished(verdict.pending)),
         suspected=_with_parts(finished(verdict.suspected, is_suspicion=True)),
+        held_stops=held_stops_of(state, now, sidecar.unix_time),
     )
     if reaches_only_api(state, now, is_remote=sidecar.is_remote):
-        return Notices(*(tuple(map(_from_afar, problems)) for problems in astuple(notices)))
+        return replace(
+            notices,
+            problems=tuple(map(_from_afar, notices.problems)),
+            pending=tuple(map(_from_afar, notices.pending)),
+            suspected=tuple(map(_from_afar, notices.suspected)),
+        )
     return notices
 
 

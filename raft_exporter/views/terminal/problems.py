@@ -21,6 +21,7 @@ _STYLES: Final = {
     Severity.WARNING: "yellow",
     "confirming": "yellow",
     "unknown": "yellow",
+    "stopping": "bold yellow",
     "solved": "green",
     "ended": "yellow",
     MUTED: "dim",

@@ -61,6 +61,19 @@ function drawMaintenance(item, member) {
   ].join(" "));
 }
 
+function newHeldStops() {
+  const item = create("li");
+  setAttribute(item, "data-severity", "warning");
+  item.append(create("strong"), " ", create("p", "action"));
+  return item;
+}
+
+/** Say when systemd stops the servers that wait for their turn, and how to cancel that. */
+function drawHeldStops(item, { summary, action }) {
+  setText(item.firstElementChild, summary);
+  setText(item.lastElementChild, action);
+}
+
 /** Update the list of problems: one block for each incident, for each maintenance, and for the resolved problems. */
 export function drawHealth(view) {
   const { health, members, reporters } = view;
@@ -74,9 +87,13 @@ export function drawHealth(view) {
     draw: (item) => drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : ""),
   });
   const ofMember = (member) => ({ key: `maintenance ${member.id}`, build: newMaintenance, draw: (item) => drawMaintenance(item, member) });
+  // The maintenance of a held stop outlasts the deadline, so its end would mislead.
+  const held = health.held_stops;
+  const isInMaintenance = (member) => overrideOf(member)?.until_online && !held?.peers.includes(member.id);
   const blocks = [
+    ...(held ? [{ key: "held stops", build: newHeldStops, draw: (item) => drawHeldStops(item, held) }] : []),
     ...current.filter(({ muted }) => !muted).map(ofProblem),
-    ...members.filter((member) => overrideOf(member)?.until_online).map(ofMember),
+    ...members.filter(isInMaintenance).map(ofMember),
     ...current.filter(({ muted }) => muted).map(ofProblem),
     ...(verdict ? [{ key: "", build: newVerdict, draw: (item) => drawVerdict(item, view) }] : []),
     ...(resolved ? [ofProblem({ ...resolved, related })] : []),
