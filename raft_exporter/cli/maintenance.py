@@ -71,7 +71,7 @@ class _Previous(NamedTuple):
     def set_again(self, client: SidecarClient, note: str = "") -> ActiveOverride:
         """Put the override back for the time that it has left, with a ``note`` after its reason."""
         old, left = self.override, self.end - time.monotonic()
-        reason, until_online = with_note(without_note(old.reason), note), bool(old.until_online)
+        reason, until_online = with_note(old.reason, note), bool(old.until_online)
         return client.set_override(
             old.peer, old.state, left, old.author, reason, until_online=until_online
         ).override
@@ -338,16 +338,16 @@ def _queue(client: SidecarClient, member: str, request: _Request, undo: ExitStac
     """
     peer, seconds = client.restart_advice(member).id, request.patience + request.seconds
     found = _override_of(client, peer)
-    # In a reboot, the units of two servers ask for the same turns. Neither brings back the other's request.
-    previous = None
-    if found and not _is_waiting_stop(found):
-        previous = _Previous(found, time.monotonic() + found.expires_in_seconds)
+    if found and request.note:
+        # In a reboot, the units of two servers ask for the same turns. Neither brings back the other's note.
+        found = None if _is_waiting_stop(found) else replace(found, reason=without_note(found.reason))
+    previous = _Previous(found, time.monotonic() + found.expires_in_seconds) if found else None
     longer = previous if previous and previous.lasts(seconds) else None
     if longer and not request.note:
         return _Turn(client, peer, longer.override, is_own=False)
     _interrupt_on_signals()
     author = longer.override.author if longer else request.author
-    reason = with_note(without_note(longer.override.reason) if longer else request.reason, request.note)
+    reason = with_note(longer.override.reason if longer else request.reason, request.note)
     own: ActiveOverride | None = None
 
     @undo.push

@@ -262,3 +262,10 @@ def test_the_start_of_a_server_leaves_a_waiting_stop_alone(sidecar, clock):
     sidecar.view = replace(sidecar.view, at=AT + 3.0)
     run("maintenance", "after-start", "consul")
     assert reasons(sidecar) == [reason]
+
+
+def test_a_refused_maintenance_leaves_a_waiting_stop_announced(sidecar):
+    reason = "stop of consul (waits until 22:23:20 UTC, job 71)"
+    run("override", "set", "n1", "ignore", "--for", "14m", "--author", "systemd", "--reason", reason)
+    assert run("maintenance", "start", "--wait", "2s").exit_code == 1
+    assert reasons(sidecar) == [reason]

@@ -263,3 +263,18 @@ def test_a_rolling_restart_is_silent_and_takes_the_leader_last(systems, version,
             assert sorted(order) == ["n1", "n2", "n3"]
             assert order[-1] == leader
             assert within(NOTIFIED_WITHIN, lambda: receiver.notifications) is None
+
+
+@pytest.mark.part("other")
+def test_a_rolling_restart_fails_if_the_last_server_does_not_return(namespaces, tmp_path):
+    with booted(3, tmp_path, "consul") as machines, clusters_on(machines, tmp_path, "consul") as (cluster,):
+        controller = Controller(machines, tmp_path, "newest")
+        set_up(*machines)
+        (leader,) = (each for each in machines if each.name == cluster.leader().id)
+        leader.run("""sed -i 's|^ExecStart=.*|ExecStart=/bin/true|' /etc/systemd/system/consul.service
+            systemctl daemon-reload""")
+        variables = {"raft_exporter_restart_service": "consul", "raft_exporter_restart_wait": "90s"}
+        output, changes = controller.play("rolling-restart.yml", code=2, **variables)
+        assert changes == [1, 1, 1]
+        assert re.findall(r"(?m)^fatal: \[(n\d)\]", output).count(leader.name) == 1
+        assert "The restart is not complete" in output

@@ -89,22 +89,23 @@ KUBECTL = """
 sleep() { :; }
 kubectl() {
   case "$*" in
+    *--back*) echo "wait at $2"; [ "$FAULT" != "does not rejoin" ] ;;
     *safe-to-restart*) for pod; do :; done; echo "$pod" ;;
-    *"maintenance start"*) echo "mute $9 at $2"; [ "$9" != "$UNSAFE" ] ;;
+    *"maintenance start"*) echo "mute $9 at $2"; [ "$FAULT" != "$9 is unsafe" ] ;;
     delete*) echo "delete $3"; keys=0 ;;
     *unseal) keys=$((keys + 1)); echo "unseal $3" ;;
-    *status) [ "$keys" = 2 ] ;;
+    *status) [ "$keys" = 2 ] && [ "$FAULT" != "$2 does not start" ] ;;
   esac
 }
 """
 """A cluster that needs two keys for each unseal, and advises to restart the last of the named pods."""
 
 
-def restart_pods(unsafe=""):
+def restart_pods(fault=""):
     (script,) = re.findall(r'^```sh\n(remaining="vault-0.*?)^```', PAGE.read_text(), re.MULTILINE | re.DOTALL)
-    command, variables = ["sh", "-c", KUBECTL + script], {"PATH": "/usr/bin:/bin", "UNSAFE": unsafe}
+    command, variables = ["sh", "-c", KUBECTL + script], {"PATH": "/usr/bin:/bin", "FAULT": fault}
     result = subprocess.run(command, env=variables, capture_output=True, text=True, timeout=10, check=False)
-    assert result.returncode == bool(unsafe)
+    assert result.returncode == bool(fault)
     return result.stdout.splitlines()
 
 
@@ -113,8 +114,13 @@ def test_each_pod_is_muted_at_another_pod_and_unsealed_before_the_next_one():
         step
         for pod, other in (("vault-2", "vault-0"), ("vault-1", "vault-0"), ("vault-0", "vault-1"))
         for step in (f"mute {pod} at {other}", f"delete {pod}", f"unseal {pod}", f"unseal {pod}")
-    ]
+    ] + ["wait at vault-1"]
 
 
 def test_no_further_pod_is_deleted_if_a_restart_is_not_safe():
-    assert [each for each in restart_pods(unsafe="vault-1") if "delete" in each] == ["delete vault-2"]
+    assert [each for each in restart_pods("vault-1 is unsafe") if "delete" in each] == ["delete vault-2"]
+
+
+@pytest.mark.parametrize("fault", ["vault-0 does not start", "does not rejoin"])
+def test_the_script_fails_if_the_last_pod_does_not_return(fault):
+    assert "delete vault-0" in restart_pods(fault)

@@ -97,7 +97,7 @@ class Site:
             self.on_workstation(distribute)
 
     def reboot_all(self):
-        (script,) = recipe("Reboot all hosts")
+        script, at_end = recipe("Reboot all hosts")
         _, reboot = script.strip().splitlines()  # the first line checks Consul's configuration
         for host in sorted(self.hosts, key=lambda host: self.servers_on(host)[0][1].leads()):
             for _, server in self.servers_on(host):
@@ -107,7 +107,7 @@ class Site:
             for cluster, server in self.servers_on(host):
                 server.start()
                 cluster.unseal([server])
-        self.hosts[0].run("raft-exporter safe-to-restart --wait 3m")
+        self.hosts[0].run(at_end.replace("n3", self.hosts[-1].name))
 
     def uninstall(self):
         remove, _, read_token, *revocations, purge = recipe("Uninstall")
