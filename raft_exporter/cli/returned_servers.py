@@ -6,8 +6,6 @@ seven voters can spare one, so the others get a yes too.
 
 from collections.abc import Iterator, Sequence
 
-from msgspec.structs import replace
-
 from raft_exporter.cli.restarted_servers import THIS_NODE, RestartedServer, restarts_of
 from raft_exporter.cli.sidecar_options import SidecarChoice
 from raft_exporter.cluster.states import State
@@ -25,22 +23,35 @@ def return_advice(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Re
     that the restart has caused, such as lost data.
     """
     views = {system: client.cluster() for system, client in sidecars.all().items()}
-    answers: dict[str, list[RestartAdvice]] = {system: [] for system in views}
     try:
-        for servers in restarts_of(sidecars, names or [THIS_NODE]).values():
-            for system, server in servers.items():
-                answers[system].append(_advice(server, views[system]))
+        restarts = restarts_of(sidecars, names or [THIS_NODE]).values()
+        return {
+            system: _advice([each[system] for each in restarts if system in each], view)
+            for system, view in views.items()
+        }
     except UnknownMemberError as error:  # the autopilot removes a server that is away, and it can join again
         raise ClientError(str(error)) from error
-    return {system: _together(answers[system], view) for system, view in views.items()}
 
 
-def _advice(server: RestartedServer, view: ClusterView) -> RestartAdvice:
-    advice = server.advice()
-    reasons = [reason for peer in server.peers for reason in _why_not_back(view, peer or advice.id)]
-    if advice.repair and not reasons:
-        reasons = [f"{advice.name} needs a repair. Run raft-exporter health."]
-    return replace(advice, safe=False, reasons=tuple(reasons)) if reasons else advice
+def _advice(servers: Sequence[RestartedServer], view: ClusterView) -> RestartAdvice:
+    """Return the answer of one system. A missing server also causes refusals, which would only distract."""
+    answers = [server.advice() for server in servers]
+    peers = [peer or each.id for server, each in zip(servers, answers, strict=True) for peer in server.peers]
+    missing = [reason for peer in peers for reason in _why_not_back(view, peer)]
+    voters, expected = view.quorum.voters or 0, view.quorum.expected_voters or 0
+    if voters < expected:  # a server that has joined again does not vote at first
+        missing.append(f"The cluster has {voters} of {expected} expected voters.")
+    repairs = [f"{each.name} needs a repair. Run raft-exporter health." for each in answers if each.repair]
+    reasons = missing or repairs or [reason for each in answers for reason in each.reasons]
+    return RestartAdvice(
+        id="",
+        name="",
+        safe=not reasons and all(each.safe for each in answers),
+        reasons=tuple(dict.fromkeys(reasons)),
+        leader=False,
+        away_seconds=None,
+        needs_write=not missing and any(each.needs_write for each in answers),
+    )
 
 
 def _why_not_back(view: ClusterView, peer: str) -> Iterator[str]:
@@ -57,20 +68,3 @@ def _why_not_back(view: ClusterView, peer: str) -> Iterator[str]:
             yield f"{member.name} is {member.judged_state}."
         elif override and override.until_online:  # its host may not have begun to shut down yet
             yield f"The maintenance of {member.name} has not ended. It ends about 20 s after the restart."
-
-
-def _together(answers: Sequence[RestartAdvice], view: ClusterView) -> RestartAdvice:
-    """Return the answer of one system. A voter that has joined again is missing until it votes."""
-    reasons = [reason for each in answers for reason in each.reasons]
-    voters, expected = view.quorum.voters or 0, view.quorum.expected_voters or 0
-    if voters < expected:
-        reasons.append(f"The cluster has {voters} of {expected} expected voters.")
-    return RestartAdvice(
-        id="",
-        name="",
-        safe=not reasons and all(each.safe for each in answers),
-        reasons=tuple(dict.fromkeys(reasons)),
-        leader=False,
-        away_seconds=None,
-        needs_write=any(each.needs_write for each in answers),
-    )
