@@ -20,6 +20,7 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
+from raft_exporter.health.alerts.held_stops import HeldStops
 from raft_exporter.health.alerts.notifications import about_writes, suspected_outage
 from raft_exporter.health.alerts.remote import reaches_only_api
 from raft_exporter.health.alerts.status import OK, headline
@@ -368,6 +369,8 @@ class HealthView(Struct, frozen=True):
     """A sentence that says whether writes work at present, as the notifications say it."""
     reaches_only_api: bool = False
     """Whether the server is on another host, and this sidecar has never reached a Raft port."""
+    held_stops: HeldStops | None = None
+    """The servers that systemd will stop at a deadline, even if that is not safe. Null if there are none."""
 
 
 class ClusterView(Struct, frozen=True):
@@ -566,6 +569,7 @@ def _health_view(
         write_latency_seconds=verdict.writes.latency,
         writes_text=str(about_writes(verdict, state.roster.size)),
         reaches_only_api=only_api,
+        held_stops=notices.held_stops,
     )
 
 

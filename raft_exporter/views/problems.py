@@ -51,7 +51,7 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
     """Yield the entries of the list of problems.
 
     They come in this order: failed write probes, a suspected outage, active problems, problems that are being
-    confirmed, solved problems, and the reason why the status is unknown.
+    confirmed, solved problems, the reason why the status is unknown, and the stops that systemd holds back.
     """
     if failed := health.failed_writes:
         yield ProblemText(MEASURED, have_failed(failed.through, duration(failed.since_seconds)))
@@ -69,6 +69,8 @@ def problem_texts(health: HealthView) -> Iterator[ProblemText]:
         yield ProblemText(ending_word(check.check), f"{check.summary} ({check.check}, {times})")
     if health.unknown and not (health.unknown_check or health.suspected):
         yield ProblemText("unknown", health.unknown)
+    if stops := health.held_stops:
+        yield ProblemText("stopping", stops.summary, stops.action)
 
 
 def _listed(checks: Iterable[CheckView], health: HealthView) -> Iterator[CheckView]:

@@ -7,6 +7,7 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
+from raft_exporter.health.alerts.held_stops import HeldStops
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, answer, failure, run
@@ -26,6 +27,11 @@ SOLVED = replace(OFFLINE, summary="n3 was offline.", ends_in_seconds=110.0)
         (HealthView("critical", (OFFLINE,)), 2, f"critical\nwarning: {PROBLEM}"),
         (HealthView("ok", (replace(OFFLINE, muted=True),)), 0, f"ok\nmuted by an override: {PROBLEM}"),
         (HealthView("unknown", (), "n2 is unknown."), 3, "unknown\nunknown: n2 is unknown.\n"),
+        (
+            HealthView("ok", (), held_stops=HeldStops(("n1",), "n1 stops at noon.", "Cancel it.")),
+            0,
+            "ok\nstopping: n1 stops at noon.\n  Cancel it.\n",
+        ),
         # What is unknown is shown once.
         (
             HealthView("warning", (OFFLINE,), OFFLINE.summary, unknown_check=OFFLINE.check),

@@ -12,6 +12,7 @@ from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
+from raft_exporter.health.alerts.held_stops import HeldStops
 from raft_exporter.health.voters.standing import Standing
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, LinkView
@@ -711,6 +712,13 @@ def test_a_maintenance_is_shown_with_its_member_and_its_end(show):
     sidecar.view = in_maintenance(reserved=False)
     expect(first).to_contain_text("The next restart is not reserved for n2.")
     sidecar.view = cluster(member("n1"), overridden(member("n2"), "ann", "disk swap"))
+    expect(page.locator("#checks")).not_to_contain_text("maintenance")
+
+
+def test_a_held_stop_is_shown_with_its_deadline_in_place_of_its_maintenance(show):
+    view, stops = in_maintenance(), HeldStops(("n2",), "systemd will stop n2 at 11:36:45 UTC.", "Cancel it.")
+    page = show(replace(view, health=replace(view.health, held_stops=stops)))[1].page
+    expect(page.locator("#checks li").first).to_have_text("systemd will stop n2 at 11:36:45 UTC. Cancel it.")
     expect(page.locator("#checks")).not_to_contain_text("maintenance")
 
 
