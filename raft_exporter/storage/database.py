@@ -250,15 +250,19 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
         ).rowcount
 
 
-def extend_writes(path: Path, longer: WritePeriod) -> None:
-    """Replace the last stored period of working or blocked writes with ``longer``.
+def write_progress(path: Path, period: WritePeriod | None, history: StoredHistory | None) -> None:
+    """Replace the last stored period of working or blocked writes, and the record of what was committed.
 
-    This is cheap: it changes one database page.
+    This is cheap: it changes one database page for each.
     """
-    with _opened(path) as connection:
-        connection.execute(
-            "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(longer),)
-        )
+    with _opened(path) as connection, connection:
+        connection.execute("BEGIN IMMEDIATE")
+        if period is not None:
+            connection.execute(
+                "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(period),)
+            )
+        if history is not None:
+            connection.execute("UPDATE history SET value = ?", (_json(history),))
 
 
 def move_aside(path: Path, wall: float) -> Path:

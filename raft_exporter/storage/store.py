@@ -10,7 +10,7 @@ import math
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple, Self
 
 import msgspec
 
@@ -31,11 +31,11 @@ MAX_EVENTS: Final = 2000
 _SAVE_SECONDS: Final = 300.0
 """Seconds between two writes of the database while no event occurs."""
 
-_EXTEND_SECONDS: Final = 8.0
-"""Seconds between two updates of the stored end of the current write period.
+_PROGRESS_SECONDS: Final = 8.0
+"""Seconds between two updates of what the sidecar must know after all hosts have lost power.
 
-A write period is a time in which the cluster accepted writes, or in which they were blocked. If all hosts
-lose power, the stored end shows when the cluster last worked, and so when the outage began.
+The end of the current write period shows when the cluster last worked, and so when the outage began. The
+mark, which is the highest applied index, shows whether the servers have returned with older data.
 """
 
 _RETRY_SECONDS: Final = 30.0
@@ -47,8 +47,24 @@ _TIMEOUT: Final = 5.0
 _CLOSE_TIMEOUT: Final = 0.8
 
 
+class _Progress(NamedTuple):
+    """What changes without an event: the last period of working or blocked writes, and the mark."""
+
+    period: WritePeriod | None = None
+    mark: int | None = None
+
+    @classmethod
+    def of(cls, stored: Stored) -> Self:
+        period = stored.writes[-1] if stored.writes else None
+        return cls(period, stored.history.mark if stored.history else None)
+
+    @property
+    def period_start(self) -> float | None:
+        return self.period.start if self.period else None
+
+
 class Store:
-    """Writes to the database after each event, every five minutes and at the end.
+    """Writes everything after each event, every five minutes and at the end, and the progress every 8 s.
 
     ``current`` returns what to write, except events. ``restore`` gets the content of the database before the
     first write. If the database can't be used, the sidecar runs without it and the store retries.
@@ -69,7 +85,7 @@ class Store:
         self._wall = wall
         self._events: list[Entry] = []
         self._loaded = False
-        self._last_period: WritePeriod | None = None
+        self._written = _Progress()
         self.error = ""
         """Why the latest write failed, or an empty text."""
         self._offset = math.inf
@@ -130,22 +146,18 @@ class Store:
                 each.set_result(saved)
 
     async def _until_due(self, path: Path) -> None:
-        """Wait until the next full write of the database is due.
-
-        During the wait, regularly store the new end of the current write period. That is the period in which
-        the cluster has been accepting writes, or in which they have been blocked.
-        """
+        """Wait until the next full write of the database is due. Meanwhile, store the cluster's progress."""
         loop = asyncio.get_running_loop()
         due = loop.time() + (_RETRY_SECONDS if self.error else _SAVE_SECONDS)
         while True:
             with contextlib.suppress(TimeoutError):
-                async with asyncio.timeout_at(min(due, loop.time() + _EXTEND_SECONDS)):
+                async with asyncio.timeout_at(min(due, loop.time() + _PROGRESS_SECONDS)):
                     await self._changed.wait()
-            if self._changed.is_set() or loop.time() >= due or not await self._extend_writes(path):
+            if self._changed.is_set() or loop.time() >= due or not await self._save_progress(path):
                 return
 
-    async def _extend_writes(self, path: Path) -> bool:
-        """Store the new end of the current period in which the cluster accepts writes, or blocks them.
+    async def _save_progress(self, path: Path) -> bool:
+        """Store the end of the current write period and the mark, if one of them has changed.
 
         Return False if this small update is not enough, because a new period has begun or the update has
         failed. The caller then does a full write of the database.
@@ -153,13 +165,14 @@ class Store:
         if self.error:
             return True
         try:
-            stored, last = self._last_period, _last(self._current().writes)
-            if last and stored and last.start == stored.start and last != stored:
-                await asyncio.to_thread(database.extend_writes, path, last)
-                self._last_period = last
+            current = self._current()
+            progress = _Progress.of(current)
+            if progress != self._written and progress.period_start == self._written.period_start:
+                await asyncio.to_thread(database.write_progress, path, progress.period, current.history)
+                self._written = progress
         except Exception:  # the caller then writes everything, which reports the error
             return False
-        return last == self._last_period
+        return progress == self._written
 
     async def _save(self, path: Path) -> bool:
         try:
@@ -202,12 +215,8 @@ class Store:
             database.write, path, current, self._config, loop.time() + self._offset
         ):
             event(_log, logging.INFO, "events older than store.journal_age deleted", events=old)
-        self._last_period = _last(current.writes)
+        self._written = _Progress.of(current)
         # Remove the written events by id, not by position: append() can drop the oldest ones during the
         # write.
         if events:
             self._events = [each for each in self._events if each.id > events[-1].id]
-
-
-def _last(periods: Sequence[WritePeriod]) -> WritePeriod | None:
-    return periods[-1] if periods else None

@@ -18,6 +18,7 @@ import pytest
 
 from lab.programs import need
 from raft_exporter.cluster.evidence import Seat
+from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
@@ -581,7 +582,7 @@ def test_kill_9_at_any_moment_loses_no_override_and_no_event(path):
 
 
 async def test_the_end_of_the_writes_is_stored_without_an_event(path, monkeypatch):
-    monkeypatch.setattr(store_module, "_EXTEND_SECONDS", 0.01)
+    monkeypatch.setattr(store_module, "_PROGRESS_SECONDS", 0.01)
     periods = [WritePeriod(0, 5, work=False), WritePeriod(6, 10, work=True)]
     store = Store(
         StoreConfig(path=str(path)), lambda: Stored(writes=tuple(periods)), lambda _: None, lambda: WALL
@@ -591,6 +592,20 @@ async def test_the_end_of_the_writes_is_stored_without_an_event(path, monkeypatc
     await until(lambda: [*stored_in(path).writes] == periods)
     periods.append(WritePeriod(30, 31, work=True))
     await until(lambda: [*stored_in(path).writes] == periods)
+    await store.close()
+    assert store.errors == 0
+
+
+@pytest.mark.parametrize("writes", [(), (WritePeriod(6, 10, work=True),)])
+async def test_the_mark_is_stored_without_an_event_and_without_a_full_write(path, monkeypatch, writes):
+    monkeypatch.setattr(store_module, "_PROGRESS_SECONDS", 0.01)
+    states = [Stored(writes=writes, history=StoredHistory(WALL, ("id",), 10))]
+    store = Store(StoreConfig(path=str(path)), lambda: states[-1], lambda _: None, lambda: WALL)
+    await store.open()
+    later = StoredHistory(WALL + 8, ("id",), 30)
+    states.append(Stored(overrides=(override(),), writes=writes, history=later))
+    await until(lambda: stored_in(path).history == later)
+    assert stored_in(path) == Stored(writes=writes, history=later)
     await store.close()
     assert store.errors == 0
 
