@@ -57,6 +57,16 @@ class StoredHistory(Struct, frozen=True):
     loss: Loss | None = None
     acceptance: Acceptance | None = None
     expects_short_log: bool = False
+    cluster: str = ""
+    """The setting ``cluster.name`` of the sidecar that stored the record. Empty if it is unknown."""
+
+    def is_for(self, cluster: str) -> bool:
+        """Return whether a sidecar whose cluster has this name may restore the record.
+
+        A host that was cloned for another cluster has another name, and its servers never had this data. A
+        renamed cluster looks the same. It learns a new record within seconds, but must keep an open loss.
+        """
+        return not (self.cluster and cluster) or self.cluster == cluster or self.loss is not None
 
 
 class History:
@@ -167,12 +177,12 @@ class History:
         }
         return [peer for peer in peers if peer not in having]
 
-    def remember(self, wall: float, now: float) -> StoredHistory:
-        """Return what is stored for the next start of the sidecar."""
+    def remember(self, wall: float, now: float, cluster: str = "") -> StoredHistory:
+        """Return what is stored for the next start of the sidecar. ``cluster`` is the cluster's name."""
         loss = self.loss and replace(self.loss, at=now - self.loss.at)
         acceptance = self._recent_acceptance(now)
         return StoredHistory(
-            wall, self.identity.ids, self.mark.index, loss, acceptance, self._expects_short_log
+            wall, self.identity.ids, self.mark.index, loss, acceptance, self._expects_short_log, cluster
         )
 
     def restore(self, stored: StoredHistory, wall: float, now: float) -> None:
