@@ -4,14 +4,35 @@
 """
 
 from collections.abc import Sequence
+from typing import Final
 
 from raft_exporter.cluster.evidence import MAX_IDENTITY_IDS, ClusterIdentity
 from raft_exporter.cluster.states import NEVER
 
+_AT_INDEX: Final = "@index:"
+
+
+def stored_at(name: str, index: int) -> str:
+    """Return the id which says that the cluster's log has created the object ``name`` at this index.
+
+    Federated clusters share their plain ids and some objects, but each stores them in a log of its own.
+    """
+    return f"{name}{_AT_INDEX}{index}"
+
 
 def is_same(one: Sequence[str], other: Sequence[str]) -> bool:
-    """Return whether two identities are of the same cluster: they have an id in common."""
-    return not set(one).isdisjoint(other)
+    """Return whether two identities are of the same cluster.
+
+    They must have a plain id in common. If they also share objects, one of those must have the same index.
+    """
+    common = set(one).intersection(other)
+    if all(_AT_INDEX in each for each in common):
+        return False
+    return any(_AT_INDEX in each for each in common) or _objects(one).isdisjoint(_objects(other))
+
+
+def _objects(ids: Sequence[str]) -> set[str]:
+    return {each.partition(_AT_INDEX)[0] for each in ids if _AT_INDEX in each}
 
 
 class KnownIdentity:

@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import ClusterIdentity, Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.cluster.history import ANNOUNCED_FOR, SHORT_LOG_PAGE, StoredHistory
+from raft_exporter.cluster.known_identity import stored_at
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import ending_word
@@ -53,6 +54,15 @@ class Cluster(Sidecars):
     def accept(self, node="n2", *, announces=False):
         self[node].table.history.accept(self.now, "ann", "work", self.now, announces=announces)
         return self.run(2)
+
+    def restart_as(self, name, *, stored_as):
+        """Restart all sidecars with this ``cluster.name``, and with a record that has another one."""
+        for node in NODES:
+            stored = self[node].table.history.remember(self.now, self.now, stored_as)
+            self.restart(node)
+            if stored.is_for(name):
+                self[node].table.history.restore(stored, self.now, self.now)
+        return self
 
     def page(self, node="n1"):
         return self[node].health.exported.series.get(PAGE)
@@ -348,6 +358,42 @@ def test_the_loss_survives_a_restart_of_all_sidecars(cause):
         cluster.restart(node, store=True)
     assert cluster.run(1).released() == set()
     assert cluster.run(8).paging() == {*NODES}
+
+
+@pytest.mark.parametrize("identity", ["old", ""])
+@pytest.mark.parametrize(
+    ("stored_as", "name", "pages"),
+    [("prod", "staging", False), ("prod", "prod", True), ("", "prod", True), ("prod", "", True)],
+)
+def test_a_record_pages_unless_it_was_stored_under_another_name(identity, stored_as, name, pages):
+    cluster = Cluster(identity).lose_leader().restart_as(name, stored_as=stored_as)
+    assert bool(cluster.serve(identity and "new").elect("n1", 10).run(12).paging()) is pages
+
+
+def test_a_clone_does_not_inherit_an_announcement():
+    cluster = Cluster().accept(announces=True).restart_as("staging", stored_as="prod").run(3)
+    assert cluster.serve("foreign").run(4).paging() == {*NODES}
+
+
+@pytest.mark.parametrize("cause", [taken_over, recovered])
+def test_a_new_name_does_not_end_an_open_loss(cause):
+    assert cause().restart_as("live", stored_as="prod").run(9).paging() == {*NODES}
+
+
+def datacenter(**roots):
+    """Return the identity of a federated datacenter that has stored each root at an index."""
+    return " ".join(["domain", *(stored_at(root, index) for root, index in roots.items())])
+
+
+def test_the_data_of_a_federated_sibling_pages_until_the_own_data_is_back():
+    cluster = Cluster("domain").serve(datacenter(first=9)).run(2).serve(datacenter(first=14))
+    assert cluster.run(4).paging() == {*NODES}
+    assert not cluster.serve(datacenter(first=9)).run(4).paging()
+
+
+def test_a_datacenter_that_stores_a_root_again_after_the_restore_of_its_backup_has_lost_nothing():
+    cluster = Cluster(datacenter(first=9)).serve(datacenter(first=9, second=70)).run(2)
+    assert not cluster.serve(datacenter(first=9, second=90)).run(5).losses_found()
 
 
 def test_a_sidecar_without_a_database_copies_the_record_of_the_others():

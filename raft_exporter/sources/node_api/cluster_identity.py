@@ -1,11 +1,11 @@
 """Reads which cluster's data the node's leader serves: at once under a new leader, and rarely otherwise.
 
-The requests run in the background and without the token. They do not depend on the success of a poll, because
-a leader from another cluster rejects the token, and can make the polls fail.
+The requests run in the background. They need neither the token nor a successful poll, because a leader from
+another cluster rejects the token, and can make the polls fail.
 """
 
 import asyncio
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
 from raft_exporter.cluster.evidence import MAX_ID, MAX_IDENTITY_IDS, ClusterIdentity
@@ -77,7 +77,7 @@ class IdentityReader:
             return
         pace = self._pace  # if the leader changes meanwhile, this answer must not delay the next request
         try:
-            found = await adapter.ask_identity(api)
+            found = await _ask(adapter, with_token)
         except NodeError:
             found = ()
         if found is None:
@@ -117,6 +117,25 @@ class IdentityPace:
             self.due = at + min(_BACK_OFF * (at - self._since), _LONGEST_PAUSE)
         elif self._count >= _AGREEING:
             self.due = at + _PAUSE
+
+
+async def _ask(adapter: Adapter, with_token: Api) -> Sequence[str] | None:
+    """Request the ids of the leader's data, as :meth:`Adapter.ask_identity` does.
+
+    All ids that rotate can be replaced while the sidecar is down. So the sidecar's token, which is part of
+    the data, adds an id. The others are read before and after it, because a reading that mixes the answers of
+    two leaders would make their two clusters one.
+    """
+    api = with_token.without(adapter.auth_header)
+    ids = await adapter.ask_identity(api)
+    if (
+        not ids
+        or not adapter.rotates_identity
+        or not (of_token := await adapter.ask_token_identity(with_token))
+    ):
+        return ids
+    again = await adapter.ask_identity(api) or ()
+    return (of_token, *again) if is_same(ids, again) else ()
 
 
 def _bounded(ids: Iterable[str]) -> tuple[str, ...]:

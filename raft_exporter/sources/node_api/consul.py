@@ -6,6 +6,7 @@ from typing import Final
 from msgspec import Struct, field
 from msgspec.json import Decoder
 
+from raft_exporter.cluster.known_identity import stored_at
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.sources.node_api.adapter import (
     WriteRequest,
@@ -63,8 +64,31 @@ class _Self(Struct, frozen=True, rename="pascal"):
     member: GossipMember = GossipMember()
 
 
+class _Root(Struct, frozen=True, rename="pascal"):
+    id: str = field(default="", name="ID")
+    create_index: int = 0
+    external_trust_domain: str = ""
+    """The trust domain in which the root was created, without the ending ".consul"."""
+
+
 class _Roots(Struct, frozen=True, rename="pascal"):
     trust_domain: str = ""
+    roots: list[_Root] | None = None
+
+    def identity(self) -> list[str]:
+        """Return the trust domains, and the index at which this datacenter has stored each root.
+
+        A datacenter that joins a federation takes the primary's trust domain, but keeps its own root for some
+        days. Federated datacenters have the same roots, so only the indexes tell their data apart.
+        """
+        if not self.trust_domain:
+            return []
+        roots = self.roots or ()
+        domains = (
+            f"{each.external_trust_domain}.consul".lower() for each in roots if each.external_trust_domain
+        )
+        indexes = (stored_at(each.id, each.create_index) for each in roots if each.id and each.create_index)
+        return [self.trust_domain, *domains, *indexes]
 
 
 _SELF: Final = Decoder(_Self)
@@ -123,11 +147,11 @@ class ConsulAdapter(Agent):
         return isinstance(answer, str)
 
     async def ask_identity(self, api: Api) -> Sequence[str] | None:
-        """Request the trust domain of Connect, which a rotation of the CA keeps. None without Connect."""
+        """Request the trust domain and the roots of Connect's CA. None without Connect."""
         answer = await api.get(CA_ROOTS)
         if answer.status == 404 or (answer.status != 200 and _NO_CONNECT in answer.body[:1024]):
             return None
-        return [decode(CA_ROOTS, successful(CA_ROOTS, answer), _ROOTS).trust_domain]
+        return decode(CA_ROOTS, successful(CA_ROOTS, answer), _ROOTS).identity()
 
     async def _own(self, api: Api) -> OwnServer:
         found = await read(api, SELF, _SELF)

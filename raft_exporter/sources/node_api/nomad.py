@@ -1,5 +1,6 @@
 """Adapter for Nomad servers. The Raft statistics need a token with ``agent:read``."""
 
+import hashlib
 from collections.abc import Sequence
 from typing import Annotated, Final
 
@@ -18,6 +19,7 @@ from raft_exporter.sources.node_api.nomad_regions import REGIONS, RegionTest
 from raft_exporter.sources.raft_stats import RaftAddress, RaftStats
 
 PUBLIC_KEYS: Final = "/.well-known/jwks.json"
+OWN_TOKEN: Final = "/v1/acl/token/self"  # noqa: S105  # nosec B105 - a path
 
 
 class _Nomad(Struct, frozen=True):
@@ -63,7 +65,14 @@ class _Keys(Struct, frozen=True):
     keys: list[_Key] | None = None
 
 
+class _Token(Struct, frozen=True, rename="pascal"):
+    accessor_id: str = field(default="", name="AccessorID")
+    create_index: int = 0
+    """0 for the placeholders that Nomad returns without ACLs."""
+
+
 _SELF: Final = Decoder(_Self)
+_TOKEN: Final = Decoder(_Token)
 _KEYS: Final = Decoder(_Keys)
 
 
@@ -114,6 +123,21 @@ class NomadAdapter(Agent):
         if answer.status == 404:
             return None
         return [key.kid for key in decode(PUBLIC_KEYS, successful(PUBLIC_KEYS, answer), _KEYS).keys or ()]
+
+    async def ask_token_identity(self, api: Api) -> str:
+        """Request the leader's record of the sidecar's token, and return a hash of it as an id of the data.
+
+        The request is not stale, because a server keeps its old tokens under a foreign leader. The hash
+        includes the token's index, because federated regions replicate global tokens into logs of their own.
+        """
+        if not api.sends(self.auth_header) or self.refused_token:
+            return ""
+        try:
+            token = await read(api, OWN_TOKEN, _TOKEN)
+        except NodeError:
+            return ""
+        digest = hashlib.sha256(f"{token.accessor_id} {token.create_index}".encode()).hexdigest()
+        return f"token-{digest[:32]}" if token.create_index else ""
 
     async def _regions(self, api: Api, *, has_leader: bool) -> tuple[str, str] | None:
         if has_leader:

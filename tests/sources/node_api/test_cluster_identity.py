@@ -6,8 +6,9 @@ from itertools import pairwise
 import pytest
 
 from raft_exporter.cluster.evidence import ClusterIdentity, NodeStatus
+from raft_exporter.cluster.known_identity import is_same
 from raft_exporter.sources.node_api.consul import CA_ROOTS
-from raft_exporter.sources.node_api.nomad import PUBLIC_KEYS
+from raft_exporter.sources.node_api.nomad import OWN_TOKEN, PUBLIC_KEYS
 from raft_exporter.sources.node_api.source import SOURCE
 from tests.sources.node_api import vault_answers as vault
 from tests.sources.node_api.agent_answers import CONFIGURATION, CONSUL, LEADER, NOMAD, SELF, label
@@ -106,6 +107,85 @@ async def test_keys_that_one_leader_replaces_at_once_stay_one_identity(system, t
         await polls(10)
         node.answers |= identity(system, "new") | {"/v1/acl/token/self": token_answer}
         assert set(ids(await polls(70))) == expected
+
+
+async def first_reading(system, answers, **settings):
+    """Return the identity that a sidecar reads after its start."""
+    async with polled(system.node(answers), kind=system.product, **settings) as (_, polls):
+        return ids(await polls(3))[0]
+
+
+def token_record(accessor="ours", index=12):
+    return returns({"AccessorID": accessor, "SecretID": "secret", "CreateIndex": index})
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_same_data"),
+    [
+        (token_record(), token_record(), True),
+        (token_record(), denied(), False),
+        (token_record(), FAILS, False),
+        (token_record(), token_record("new"), False),
+        (token_record(), token_record(index=40), False),
+        (token_record("acls-disabled", 0), token_record("acls-disabled", 0), False),
+    ],
+    ids=["the same token", "refused", "an error", "a new cluster's token", "another region", "no ACLs"],
+)
+async def test_only_the_token_proves_that_all_new_keys_are_of_the_same_nomad(
+    before, after, is_same_data, token
+):
+    old = await first_reading(NOMAD, identity(NOMAD, "old") | {OWN_TOKEN: before}, token_file=token)
+    new = await first_reading(NOMAD, identity(NOMAD, "new") | {OWN_TOKEN: after}, token_file=token)
+    assert is_same(old, new) is is_same_data
+    assert not any(word in each for each in old for word in ("secret", "ours"))
+
+
+async def test_a_token_that_only_the_own_server_still_knows_proves_nothing(token):
+    def under_foreign_leader(request):
+        return (token_record() if "stale" in request.query_string else denied())(request)
+
+    answers = identity(NOMAD, "theirs") | {OWN_TOKEN: under_foreign_leader}
+    assert await first_reading(NOMAD, answers, token_file=token) == ("theirs",)
+
+
+@pytest.mark.parametrize(("first", "then"), [("ours", "theirs"), ("theirs", "ours")])
+async def test_a_reading_does_not_mix_the_token_of_one_leader_with_the_keys_of_the_next(first, then, token):
+    node = NOMAD.node(identity(NOMAD, first))
+
+    def at_the_change(request):
+        node.answers |= identity(NOMAD, then) | {OWN_TOKEN: denied()}
+        return token_record()(request)
+
+    node.answers[OWN_TOKEN] = at_the_change
+    async with polled(node, kind="nomad", token_file=token) as (_, polls):
+        assert set(ids(await polls(10))) == {(then,)}
+
+
+def roots(domain, *stored):
+    """Each root is its id, the index at which the datacenter has stored it, and its trust domain."""
+    rows = [dict(zip(("ID", "CreateIndex", "ExternalTrustDomain"), each, strict=True)) for each in stored]
+    return {CA_ROOTS: returns({"TrustDomain": f"{domain}.consul", "Roots": rows})}
+
+
+@pytest.mark.parametrize(
+    ("later", "is_same_data"),
+    [
+        (roots("a", ("r1", 9, "a")), True),
+        (roots("a", ("r1", 9, "a"), ("r2", 70, "a")), True),
+        (roots("a", ("r2", 70, "a")), True),
+        (roots("b", ("r1", 9, "a"), ("r2", 70, "b")), True),
+        (roots("a", ("r1", 14, "a")), False),
+        (roots("b", ("r1", 9, "b")), False),
+    ],
+    ids=["unchanged", "rotated", "rotated long ago", "joined", "a sibling", "a stranger with the same root"],
+)
+async def test_consul_is_known_by_its_trust_domains_and_the_indexes_of_its_roots(later, is_same_data):
+    known = await first_reading(CONSUL, roots("a", ("r1", 9, "a")))
+    assert is_same(known, await first_reading(CONSUL, later)) is is_same_data
+
+
+async def test_a_record_with_only_the_trust_domain_stays_valid():
+    assert is_same(["a.consul"], await first_reading(CONSUL, roots("a", ("r1", 9, "a"))))
 
 
 @agents
