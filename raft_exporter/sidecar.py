@@ -88,6 +88,7 @@ _HTTP: Final = "http"
 """The ``source`` label of rejected HTTP requests in ``raft_exporter_rejected_total``."""
 
 _FOREIGN: Final = "the stored state belongs to another node"
+_OTHER_NAME: Final = "the database has another cluster name, ignoring its members and its record of the data"
 
 _PATIENCE: Final = 10.0
 """Seconds after which the sidecar reports itself as ready, even if it has received no evidence.
@@ -476,7 +477,8 @@ class Sidecar:
         """
         self._events.log.restore(stored.events)
         self.health.writes.restore(stored.writes, stored.measured_writes)
-        if stored.history is not None:
+        is_ours = stored.history is None or stored.history.is_for(self._config.cluster.name or "")
+        if stored.history is not None and is_ours:
             self.state.history.restore(stored.history, self._wall(), self._now())
             self._acceptances.update(is_restored=True)
         if stored.volume is not None:  # a server that has lost its volume often has a new id
@@ -490,10 +492,13 @@ class Sidecar:
             self.state.roster.restore(stored.roster, self._now())
         if stored.problems is not None:
             self.health.earlier_starts.restore(stored.problems, self._wall(), self._now())
+        self._stored_node = stored_node
+        if not is_ours:
+            event(_log, logging.WARNING, _OTHER_NAME, cluster=self._config.cluster.name)
+            return
         self._last_run = stored.last_run
         if stored.memory is None:
             return
-        self._stored_node = stored_node
         age = self._wall() - stored.memory_at
         now = self._now()
         self._evidence.add_memory(stored.memory, age, now)
@@ -514,7 +519,7 @@ class Sidecar:
             writes=tuple(self.health.writes.inferred),
             measured_writes=tuple(self.health.writes.measured),
             roster=self.state.roster.remember() if is_trusted else None,
-            history=self.state.history.remember(self._wall(), self._now()),
+            history=self.state.history.remember(self._wall(), self._now(), self._config.cluster.name or ""),
             problems=self.health.remember_problems(self._wall(), self._now()),
             volume=self.state.volume.known,
         )

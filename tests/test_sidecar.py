@@ -16,7 +16,7 @@ from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.config import Config, NodeConfig, PeerConfig, ProbeConfig, WebConfig
-from raft_exporter.config.schema import StoreConfig
+from raft_exporter.config.schema import ClusterConfig, StoreConfig
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.storage.database import Stored
@@ -170,6 +170,20 @@ async def test_the_identity_outlasts_a_restart_and_a_new_node_id_and_an_acceptan
         "n9", "new", lambda each: each._acceptances.accept("ann", "rebuilt", announces=False)
     ) == (True, accepted)
     assert await serve("n9", "new") == (False, accepted)
+
+
+@pytest.mark.parametrize(("name", "is_restored"), [("prod", True), ("staging", False)])
+async def test_a_database_with_another_cluster_name_gives_no_members_and_no_record(
+    tmp_path, name, is_restored
+):
+    store = StoreConfig(path=str(tmp_path / "state.db"))
+    first = config(NodeConfig(id="n1"), (PeerConfig("n2", ""),), probe=ProbeConfig(enabled=False))
+    async with running(replace(first, store=store, cluster=ClusterConfig("prod"))) as (sidecar, _):
+        for _ in range(2):
+            sidecar._take(ClusterIdentity(("old",)))
+    second = config(NodeConfig(id="n1"), probe=ProbeConfig(enabled=False))
+    async with running(replace(second, store=store, cluster=ClusterConfig(name))) as (sidecar, _):
+        assert (sidecar.state.history.had_data, "n2" in sidecar.state.members) == (is_restored, is_restored)
 
 
 async def test_a_replay_of_the_served_evidence_gives_the_same_state() -> None:

@@ -390,6 +390,10 @@ class Adapter(ABC):
         """
         return None
 
+    async def ask_token_identity(self, api: Api) -> str:
+        """With ``rotates_identity``, request an id that outlasts the rotations. Empty if there is none."""
+        return ""
+
     @property
     def may_wait(self) -> bool:
         """Whether the node's API may wait for other members before it answers a poll.
