@@ -32,6 +32,7 @@ from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import pod_namespace
 from raft_exporter.views.api_responses import NOT_USED, PLAIN_PORT, Check, TroubledServer
 from raft_exporter.views.terminal.problems import Paragraph
+from raft_exporter.views.unlimited_ca import SIDECARS_CA
 from raft_exporter.web.client import SidecarClient
 
 _RESULTS: Final[dict[bool | None, tuple[str, str]]] = {
@@ -178,11 +179,11 @@ def _summary(checks: Sequence[Check], *, has_problem: bool) -> Section:
     """Return a short summary of the checks that do not fail.
 
     A table shows the hints about unusual settings. One line below it counts the passing checks, and names the
-    optional hints, such as those about unused features. During a problem, a plain port is only named too, to
-    leave the screen to the problem.
+    optional hints, such as those about unused features. During a problem, a plain port and an unlimited CA
+    are only named too, to leave the screen to the problem.
     """
     hints = [each for each in checks if each.ok is None and each.hint]
-    only_named = {_BLIND_SPOT, PLAIN_PORT} if has_problem else {_BLIND_SPOT}
+    only_named = {_BLIND_SPOT, PLAIN_PORT, SIDECARS_CA} if has_problem else {_BLIND_SPOT}
     optional = [each for each in hints if each.text in _UNUSED or each.name in only_named]
     notes = [each for each in hints if each not in optional]
     names = dict.fromkeys("blind spots" if each.name == _BLIND_SPOT else each.name for each in optional)

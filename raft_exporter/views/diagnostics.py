@@ -50,6 +50,7 @@ from raft_exporter.views.network import network_checks, network_warning
 from raft_exporter.views.served_name import lacks_name
 from raft_exporter.views.timers import timer_checks
 from raft_exporter.views.times import duration
+from raft_exporter.views.unlimited_ca import unlimited_ca_checks
 from raft_exporter.views.write_probe import write_probe_checks
 
 _MAX_LAG = 0.5
@@ -186,6 +187,7 @@ def checkup(state: ClusterState, around: DiagnosticsInput, now: float) -> Checku
             *write_probe_checks(around.write_probe, around.kind, state, now, api_fails=api_fails),
             *(Check(key, False, why, _RESTORE_FILE) for key, why in around.unreadable_files.items()),
             *_certificates(around),
+            *unlimited_ca_checks(around.certificate_files),
             _foreign_telemetry(around)
             or _without_raft_metrics(around)
             or _source("telemetry", state, around),

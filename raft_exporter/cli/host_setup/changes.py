@@ -138,9 +138,9 @@ def write_files_for_prometheus(plan: SidecarPlan) -> None:
 
 def _own_tls(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
     """Yield the change that writes the sidecars' own CA and this host's certificate, unless all is right."""
-    if plan.tls is None or plan.tls.authority is None:
+    if plan.tls is None:
         return
-    outdated = partial(_outdated_tls_files, plan, plan.tls.folder, plan.tls.authority, user)
+    outdated = partial(_outdated_tls_files, plan, user)
 
     def write() -> None:
         # Decide again, because the members may be known only now, with the new token.
@@ -154,9 +154,7 @@ def _own_tls(plan: SidecarPlan, user: _User) -> Iterator[SetupChange]:
         yield SetupChange(text, write)
 
 
-def _outdated_tls_files(
-    plan: SidecarPlan, folder: Path, authority: Authority, user: _User
-) -> dict[Path, str]:
+def _outdated_tls_files(plan: SidecarPlan, user: _User) -> dict[Path, str]:
     def is_right(path: Path, text: str) -> bool:
         if not path.is_file() or path.read_bytes() != text.encode():
             return False
@@ -166,7 +164,10 @@ def _outdated_tls_files(
             )
         return not user.is_locked_out_of(path)
 
-    wanted = authority.files(folder, plan.certificate_names)
+    if plan.tls is None or plan.tls.authority is None:
+        return {}
+    folder = plan.tls.folder
+    wanted = plan.tls.authority.files(folder, plan.certificate_names)
     return {folder / name: text for name, text in wanted.items() if not is_right(folder / name, text)}
 
 
@@ -220,6 +221,9 @@ def _token(plan: SidecarPlan, administrator: Administrator, group: int) -> Setup
         token = plan.files.wanted[NODE_TOKEN] = Content(f"{secret}\n", str(path))
         write_file(path, token.text, group)
         _await_token(plan)
+        # The members may be known only now. In a conversion, Prometheus already has the CA, so that stays.
+        if plan.tls and plan.tls.has_new_authority and not plan.tls.is_first:
+            plan.tls = plan.tls._replace(authority=Authority.create(plan.all_certificate_names))
 
     is_new = administrator.policy is None
     what = (

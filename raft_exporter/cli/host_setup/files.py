@@ -30,6 +30,8 @@ TLS_FILES: Final = (CA, CERT, KEY)
 FILE_NAMES: Final = (*OWN_SECRETS, PASSWORD, *TLS_FILES, NODE_TOKEN)
 
 _MAX_BYTES: Final = 4 << 20
+_MAX_PASSWORD: Final = 72
+"""bcrypt accepts no more bytes."""
 _BLOCK: Final = re.compile(r"-----BEGIN ([A-Z ]+)-----\n[^-]+\n-----END \1-----")
 
 
@@ -50,6 +52,18 @@ class Content:
             raise SetupError(f"{self.origin}: expected only a token, without spaces")
         return Secret(self.text.strip())
 
+    @property
+    def password(self) -> Secret:
+        """The text as the password that Prometheus would send. SetupError if it can't be one."""
+        text = self.text.strip()
+        if not text.isprintable():
+            raise SetupError(f"{self.origin}: expected a password on one line, without invisible characters")
+        if (size := len(text.encode())) > _MAX_PASSWORD:
+            raise SetupError(
+                f"{self.origin}: expected a password of at most {_MAX_PASSWORD} bytes, got {size}"
+            )
+        return Secret(text)
+
 
 def old_version(path: Path) -> Path:
     """Return where a replaced file stays until the sidecar works with the new one."""
@@ -63,7 +77,21 @@ def new_version(path: Path) -> Path:
 
 def read_file(name: str, path: Path) -> Content:
     """Read one of the :data:`FILE_NAMES`."""
-    return read_pem(name, path) if name in TLS_FILES else read_secret(path)
+    if name in TLS_FILES:
+        return read_pem(name, path)
+    return _read_password(path) if name == PASSWORD else read_secret(path)
+
+
+def _read_password(path: Path) -> Content:
+    """Read the file of which Prometheus gets a copy. Prometheus drops only the spaces around the text."""
+    with _reading(path) as file:
+        has_mark = file.read(len(codecs.BOM_UTF8)) == codecs.BOM_UTF8
+    if has_mark:
+        raise SetupError(
+            f"{path} begins with a byte order mark (BOM), which Prometheus would send as a part of the "
+            "password: save it without one"
+        )
+    return read_secret(path)
 
 
 def read_secret(path: Path) -> Content:

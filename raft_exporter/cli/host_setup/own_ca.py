@@ -4,7 +4,6 @@ Each host has the CA's key, and issues its own certificate. So TLS depends on no
 particular not on the Vault that the sidecars monitor.
 """
 
-import ipaddress
 import secrets
 from collections.abc import Collection
 from contextlib import suppress
@@ -18,6 +17,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from raft_exporter.cli.host_setup.ca_domains import constraints_for, general_name, is_permitted
 from raft_exporter.cli.host_setup.files import Content
 from raft_exporter.cli.host_setup.tls_folder import CA_FILE, CERT_FILE, KEY_FILE
 from raft_exporter.runtime.errors import SetupError
@@ -28,6 +28,7 @@ AUTHORITY_FILE: Final = "ca.key"
 _LIFETIME: Final = timedelta(days=3653)
 _CLOCK_SKEW: Final = timedelta(days=1)
 _LOOPBACK: Final = ("localhost", "127.0.0.1", "::1")
+_ONLY_SERVERS: Final = x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH])
 _UNREADABLE: Final = (ValueError, TypeError, UnsupportedAlgorithm, x509.InvalidVersion)
 
 
@@ -43,14 +44,19 @@ class Authority(NamedTuple):
     certificate: x509.Certificate
 
     @classmethod
-    def create(cls) -> Self:
-        """Return a new CA. Its name is unique, so a client can trust those of several clusters."""
+    def create(cls, hosts: Collection[str]) -> Self:
+        """Return a new CA for server certificates: of IP addresses, localhost and the domains of ``hosts``.
+
+        Its name is unique, so a client can trust those of several clusters.
+        """
         key, now = _new_key(), datetime.now(UTC)
-        name = _name(f"raft-exporter CA {secrets.token_hex(4)}")
+        name = _name(f"raft-exporter limited CA {secrets.token_hex(4)}")
         builder = (
             _builder(name, name, key, now - _CLOCK_SKEW, now + _LIFETIME)
             .add_extension(x509.BasicConstraints(ca=True, path_length=0), critical=True)
             .add_extension(_usage(is_ca=True), critical=True)
+            .add_extension(_ONLY_SERVERS, critical=False)
+            .add_extension(constraints_for(hosts), critical=True)
         )
         return cls(key, builder.sign(key, hashes.SHA256()))
 
@@ -69,12 +75,28 @@ class Authority(NamedTuple):
         """The key and the certificate as PEM. This is a secret."""
         return _key_text(self.key) + _certificate_text(self.certificate)
 
+    def why_not_for(self, hosts: Collection[str]) -> str:
+        """Return which of these hosts the CA can't sign for, and what to do. Empty if it can sign for all."""
+        try:
+            constraints = self.certificate.extensions.get_extension_for_class(x509.NameConstraints).value
+        except x509.ExtensionNotFound:
+            return ""
+        outside = ", ".join(host for host in hosts if not is_permitted(host, constraints))
+        return outside and (
+            f"the sidecars' CA can't sign for {outside}, because it is limited to the domains of the members "
+            "that it was created for. Replace the CA: on a host with a sidecar, start with raft-exporter "
+            "setup --replace ca (docs/security.md#replace-the-ca-or-the-password)"
+        )
+
     def files(self, folder: Path, hosts: Collection[str]) -> dict[str, str]:
         """Return the text that each file in the folder should have, in the order in which to write them.
 
-        The present certificate stays if it is from this CA, and for these ``hosts``.
+        The present certificate stays if it is from this CA, and for these ``hosts``. SetupError if the CA
+        can't sign for one of them.
         """
-        names = x509.SubjectAlternativeName(map(_general_name, dict.fromkeys((*sorted(hosts), *_LOOPBACK))))
+        if reason := self.why_not_for(hosts):
+            raise SetupError(reason)
+        names = x509.SubjectAlternativeName(map(general_name, dict.fromkeys((*sorted(hosts), *_LOOPBACK))))
         key, certificate = self._present(folder, names) or self._issue(names)
         return {
             CA_FILE: _certificate_text(self.certificate),
@@ -98,7 +120,7 @@ class Authority(NamedTuple):
             _builder(ca.subject, _name("raft-exporter"), key, ca.not_valid_before_utc, ca.not_valid_after_utc)
             .add_extension(x509.BasicConstraints(ca=False, path_length=None), critical=True)
             .add_extension(_usage(is_ca=False), critical=True)
-            .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.SERVER_AUTH]), critical=False)
+            .add_extension(_ONLY_SERVERS, critical=False)
             .add_extension(
                 x509.AuthorityKeyIdentifier.from_issuer_public_key(self.key.public_key()), critical=False
             )
@@ -147,13 +169,6 @@ def _usage(*, is_ca: bool) -> x509.KeyUsage:
 
 def _name(text: str) -> x509.Name:
     return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, text)])
-
-
-def _general_name(host: str) -> x509.GeneralName:
-    try:
-        return x509.IPAddress(ipaddress.ip_address(host))
-    except ValueError:
-        return x509.DNSName(host.removesuffix(".").encode("idna").decode())
 
 
 def _key_text(key: ec.EllipticCurvePrivateKey) -> str:

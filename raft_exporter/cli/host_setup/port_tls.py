@@ -41,8 +41,8 @@ from raft_exporter.web.client import Credentials, SidecarClient, cause_of
 USER: Final = "prometheus"
 """The user name that belongs to the password."""
 _COST: Final = 10
-_MAX_PASSWORD: Final = 72
-"""bcrypt accepts no more characters."""
+_SHORT_PASSWORD: Final = 12
+"""A password with fewer characters gets a warning. It is not refused, because a cluster may use it."""
 
 
 def web_file_key(unit: Unit) -> str:
@@ -143,12 +143,20 @@ def add_to(
     plan.tls = PortTls(folder, _web_text(plan, folder), keys, converts, converts and not is_joining)
     if is_own:
         known = _known_authority(plan, options, is_in_use=is_in_use)
-        plan.tls = plan.tls._replace(authority=known or Authority.create(), has_new_authority=known is None)
+        authority = known or Authority.create(plan.all_certificate_names)
+        plan.tls = plan.tls._replace(authority=authority, has_new_authority=known is None)
+        if reason := authority.why_not_for(plan.all_certificate_names):
+            plan.warnings.append(reason)
         if plan.hosts and not plan.own_hosts:
             plan.warnings.append(
                 "no member's Raft address belongs to this host, as behind NAT, so its certificate names all "
                 "members. If this server is not a member yet, run setup again when it is"
             )
+    given = plan.files.wanted[PASSWORD]
+    if plan.tls.web_text and len(given.password.reveal()) < _SHORT_PASSWORD:
+        plan.warnings.append(
+            f"the password in {given.origin} is easy to guess: use at least {_SHORT_PASSWORD} characters"
+        )
 
 
 def _check_supplied(plan: SidecarPlan, folder: Path, *, is_in_use: bool) -> None:
@@ -229,7 +237,7 @@ def _refuse_second_password(plan: SidecarPlan, *, is_joining: bool) -> None:
 def _misfits(plan: SidecarPlan, folder: Path, config: Config | None) -> Iterator[str]:
     """Yield a warning for each sidecar with TLS for which this host's CA or password is wrong."""
     tls = replace(config.reports.tls if config else TlsConfig(), ca_file=str(folder / CA_FILE), verify=True)
-    credentials = Credentials(user=USER, password=plan.files.wanted[PASSWORD].token)
+    credentials = Credentials(user=USER, password=plan.files.wanted[PASSWORD].password)
     for address in encrypted_sidecars(plan, {plan.port}):
         try:
             SidecarClient(f"https://{address}", credentials, tls).document("/-/healthy")
@@ -259,10 +267,7 @@ def _web_text(plan: SidecarPlan, folder: Path) -> str:
 
     The user's additions to an existing file stay, such as further users.
     """
-    path, given = own_web_file(plan.unit), plan.files.wanted[PASSWORD]
-    password = given.token.reveal().encode()
-    if len(password) > _MAX_PASSWORD:
-        raise SetupError(f"{given.origin}: expected a password of at most {_MAX_PASSWORD} characters")
+    path, password = own_web_file(plan.unit), plan.files.wanted[PASSWORD].password.reveal().encode()
     hashed = bcrypt.hashpw(password, bcrypt.gensalt(_COST)).decode()
     certificate, key = str(folder / CERT_FILE), str(folder / KEY_FILE)
     if not path.exists():

@@ -143,6 +143,11 @@ class SidecarPlan:
         return [self.shared_name] if self.shared_name else self.own_hosts or self.hosts
 
     @property
+    def all_certificate_names(self) -> list[str]:
+        """The names in the certificates of all sidecars, for which their CA must be able to sign."""
+        return [self.shared_name] if self.shared_name else self.hosts
+
+    @property
     def replaced_kinds(self) -> set[str]:
         """The kinds of files that this run replaces, as values of ``--replace``, such as "token" or "tls".
 

@@ -1,9 +1,11 @@
 """What a new cluster gets by default, and the sidecars' own CA. The server is a fake Nomad."""
 
+import codecs
 import shutil
 from datetime import UTC, datetime
 from pathlib import Path
 
+import bcrypt
 import pytest
 import trustme
 from click.testing import CliRunner
@@ -22,9 +24,10 @@ from raft_exporter.cli.host_setup.own_ca import Authority, own_folder
 from raft_exporter.cli.host_setup.sidecar_plan import own_web_file
 from raft_exporter.cli.host_setup.tls_folder import check_folder, folder_warnings
 from raft_exporter.config import web_file
-from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.errors import RaftExporterError, SetupError
 from raft_exporter.runtime.units import PLAIN, Unit
 from raft_exporter.sources.certificate_files import names_in
+from tests.cli.host_setup.authorities import unlimited_authority
 from tests.cli.host_setup.fake_nomad import NOMAD, OTHER_RULES, WITH_RULE, planned, run
 
 
@@ -262,8 +265,93 @@ def test_a_host_with_the_secrets_of_a_running_cluster_creates_no_ca(nomad, monke
 
 @pytest.mark.parametrize("name", ["Vault-1.corp.example", "vault_1", "2001:db8::1"])
 def test_a_certificate_is_valid_for_each_kind_of_host(name, tmp_path):
-    for each, text in Authority.create().files(tmp_path, [name]).items():
+    for each, text in Authority.create([name]).files(tmp_path, [name]).items():
         (tmp_path / each).write_text(text)
     check_folder(tmp_path, [name])
     with pytest.raises(SetupError, match="is not valid for other"):
         check_folder(tmp_path, ["other"])
+
+
+def test_a_host_outside_the_domains_can_join_after_the_ca_is_replaced(nomad, monkeypatch, tmp_path):
+    def be(name):
+        monkeypatch.setattr(sidecar_plan, "resolves_here", lambda host: host == name)
+
+    be("n1.corp.example")
+    nomad.peers = ["n1.corp.example:4647"]
+    run(cluster="prod")
+    nomad.peers += ["n2.corp.example:4647", "n3.other.example:4647"]
+    (warning,) = planned().warnings
+    assert "can't sign for n3.other.example, " in warning
+    old = join_file(tmp_path)
+    run(replace=["ca"])
+    new = join_file(tmp_path)
+    for name, joined in (("n2.corp.example", old), ("n3.other.example", new)):
+        wipe()
+        be(name)
+        run(joined=joined)
+        check_folder(own_folder(PLAIN), [name])
+    wipe()
+    with pytest.raises(SetupError, match=r"can't sign for n3\.other\.example, .* setup --replace ca"):
+        run(joined=old)
+    assert list(PLAIN.config.parent.iterdir()) == []
+
+
+def test_the_ca_has_the_domain_of_members_that_only_the_new_token_can_read(monkeypatch):
+    def members(_, api):
+        if api.token.reveal() == "administrator":
+            raise SetupError("permission denied")
+        return {"n1.corp.example:4647": True}
+
+    monkeypatch.setattr(type(NOMAD), "members", members)
+    monkeypatch.setattr(sidecar_plan, "resolves_here", lambda _: True)
+    run(cluster="prod")
+    check_folder(own_folder(PLAIN), ["n1.corp.example"])
+
+
+def test_a_ca_without_limits_stays_and_signs_for_any_host(nomad, monkeypatch):
+    monkeypatch.setattr(sidecar_plan, "resolves_here", lambda _: True)
+    run(cluster="prod")
+    old = unlimited_authority().text
+    file("ca.key").write_text(old)
+    nomad.peers = ["n1.corp.example:4647"]
+    run()
+    check_folder(own_folder(PLAIN), ["n1.corp.example"])
+    assert (file("ca.key").read_text(), planned().warnings) == (old, [])
+
+
+def with_password(content):
+    run(cluster="prod")
+    PLAIN.config.with_name("web.password").write_bytes(content)
+
+
+@pytest.mark.parametrize("password", ["pässwörd-für-prod", "four words are fine", "ü" * 36])
+@pytest.mark.parametrize("form", ["{}", "{}\r\n", "\n  {}\t\n\n"])
+def test_the_password_is_what_prometheus_reads_from_its_file(password, form):
+    with_password(form.format(password).encode())
+    assert planned().warnings == []
+    run()
+    assert bcrypt.checkpw(password.encode(), web_file.load(own_web_file(PLAIN)).users["prometheus"])
+
+
+@pytest.mark.parametrize(
+    ("content", "cause"),
+    [
+        (codecs.BOM_UTF8 + b"hush-hush-hush", "byte order mark"),
+        ("hush-hush-hush".encode("utf-16"), "expected UTF-8"),
+        (b"hush-hush-hush\nhush", "on one line"),
+        ("hush-hush\u200b-hush".encode(), "invisible characters"),
+        (("hush" + "ü" * 35).encode(), "at most 72 bytes, got 74"),
+    ],
+)
+def test_a_password_that_prometheus_would_send_differently_is_refused_and_not_shown(content, cause):
+    with_password(content)
+    with pytest.raises(RaftExporterError, match=cause) as error:
+        planned()
+    assert "hush" not in str(error.value)
+
+
+def test_a_short_password_gets_a_warning_when_it_is_new():
+    with_password(b"x")
+    assert "easy to guess" in planned().warnings[0]
+    run()
+    assert planned().warnings == []
