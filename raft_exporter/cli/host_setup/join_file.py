@@ -3,6 +3,8 @@
 The file is JSON, and must be kept secret.
 """
 
+import re
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Annotated, Final
@@ -54,16 +56,38 @@ def join_text(systems: dict[str, SharedSettings]) -> str:
 def read_join_file(path: Path) -> dict[str, SharedSettings]:
     """Return the settings in a join file, by system.
 
-    SetupError if the file is not complete. The error shows nothing of the content, which is secret.
+    SetupError if the file is broken. The error names the cause, and shows nothing of the secret content.
     """
-    fault = SetupError(f"{path}: expected a complete join file, as raft-exporter setup --export writes it")
+    text = read_text(path)
     try:
-        systems = msgspec.json.decode(read_text(path), type=_JoinFile).raft_exporter_join
-    except msgspec.DecodeError, RecursionError:
-        raise fault from None
-    for each in systems.values():
-        if not set(OWN_SECRETS) <= each.files.keys() <= set(FILE_NAMES) or not all(
-            map(str.strip, each.files.values())
-        ):
-            raise fault
-    return systems
+        systems = msgspec.json.decode(text, type=_JoinFile).raft_exporter_join
+    except (msgspec.DecodeError, RecursionError) as error:
+        cause = _why_unreadable(text, error)
+    else:
+        cause = next((fault for each in systems.values() for fault in _faults_of_files(each.files)), "")
+        if not cause:
+            return systems
+    place = "standard input" if str(path) == "-" else path
+    raise SetupError(f"{place}: expected a join file from raft-exporter setup --export, but {cause}")
+
+
+def _why_unreadable(text: str, error: Exception) -> str:
+    if not text.strip():
+        return "it is empty. Check the command that has copied it"
+    if isinstance(error, RecursionError):
+        return "it is nested too deeply"
+    if isinstance(error, msgspec.ValidationError):
+        return f"its fields differ: {error}"  # the library names types and our own fields, and no value
+    if found := re.search(r"\(byte (\d+)\)", str(error)):
+        line = text.encode().count(b"\n", 0, int(found[1])) + 1
+        return f"line {line} is not valid JSON. Copy the file again, without any other text"
+    return "its end is missing. Copy the whole file"
+
+
+def _faults_of_files(files: Mapping[str, str]) -> Iterator[str]:
+    yield from (f"it lacks {name}" for name in OWN_SECRETS if name not in files)
+    for name, content in files.items():
+        if name not in FILE_NAMES:
+            yield "it has a file that this version does not know. Install the same version on both hosts"
+        elif not content.strip():
+            yield f"its {name} is empty"

@@ -60,19 +60,26 @@ def changed(**fields):
     )
 
 
-@pytest.mark.parametrize(
-    "text",
-    [
-        *("", "hush", "[" * 100_000, join_text(SHARED)[:-20], changed(port="hush"), changed(port=0)),
-        changed(files={"web.token": "hush"}),
-        changed(files=SECRETS | {"sidecars.secret": "\n"}),
-        changed(files=SECRETS | {"../hush": "hush"}),
-    ],
-    ids=range(9),
-)
-def test_a_damaged_join_file_is_refused_and_not_shown(text, tmp_path):
-    with pytest.raises(SetupError, match="expected a complete join file") as error:
-        read_join_file(written(tmp_path, text))
+BROKEN_JOIN_FILES = {
+    "it is empty": " \n",
+    "line 1 is not valid JSON": f"hush, says the login script\n{join_text(SHARED)}",
+    "line 4 is not valid JSON": join_text(SHARED).replace('"prod"', "\u201chush\u201d"),
+    "its end is missing": join_text(SHARED)[:-20],
+    "nested too deeply": '{"hush": ' + "[" * 1_000_000,
+    "missing required field `raft_exporter_join`": '{"hush": "hush"}',
+    r"Expected `int`, got `str` - at .*\.port": changed(port="hush"),
+    r"Expected `int` >= 1 - at .*\.port": changed(port=0),
+    r"Expected `str`, got `int` - at .*\.files": changed(files={"hush": 1}),
+    "it lacks sidecars.secret": changed(files={"web.token": "hush"}),
+    "its sidecars.secret is empty": changed(files=SECRETS | {"sidecars.secret": "\n"}),
+    "a file that this version does not know": changed(files=SECRETS | {"../hush": "hush"}),
+}
+
+
+@pytest.mark.parametrize("cause", BROKEN_JOIN_FILES)
+def test_a_broken_join_file_gets_its_cause_and_is_not_shown(cause, tmp_path):
+    with pytest.raises(SetupError, match=f"file: expected a join file .*, but .*{cause}") as error:
+        read_join_file(written(tmp_path, BROKEN_JOIN_FILES[cause]))
     assert "hush" not in str(error.value)
 
 
