@@ -62,6 +62,11 @@ def test_an_earlier_series_of_an_error_neither_hides_the_present_one_nor_counts(
     assert (found.first, found.last, found.count) == (BEGAN, ENDED, 3)
 
 
+def test_two_series_of_one_error_are_joined_with_the_sum_of_their_counts():
+    series = [replace(FULL, first=BEGAN + 50, count=7), replace(FULL, last=BEGAN + 10)]
+    assert strongest(series, BEGAN, ENDED) == [replace(FULL, count=47)]
+
+
 def problem(name, summary, start, end, peer=None):
     raised = Event(1, start, EntryKind.CHECK_RAISED, peer, check=name, summary=summary, blocks_writes=False)
     lasted = end - start
