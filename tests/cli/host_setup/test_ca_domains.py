@@ -11,8 +11,10 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from raft_exporter.cli.host_setup.ca_domains import general_name
 from raft_exporter.cli.host_setup.own_ca import Authority
 from raft_exporter.sources import certificate_files
-from raft_exporter.views.unlimited_ca import unlimited_ca_checks
+from raft_exporter.views.diagnostics import checkup
+from raft_exporter.views.unlimited_ca import SIDECARS_CA
 from tests.cli.host_setup.authorities import OF_A_CA, SERVER, signed, unlimited_authority
+from tests.views.states import around, table
 
 
 def pem(authority):
@@ -89,7 +91,9 @@ def test_the_ca_signs_no_further_ca(tmp_path):
 def test_doctor_says_how_to_replace_only_a_ca_from_setup_that_has_no_limits(tmp_path):
     def checks(authority):
         (tmp_path / "ca.crt").write_text(pem(authority))
-        return [*unlimited_ca_checks([certificate_files.read("reports.tls.ca_file", f"{tmp_path}/ca.crt")])]
+        file = certificate_files.read("reports.tls.ca_file", f"{tmp_path}/ca.crt")
+        found = checkup(table(), around(certificate_files=[file]), 10.0).checks
+        return [each for each in found if each.name == SIDECARS_CA]
 
     (check,) = checks(unlimited_authority())
     assert (check.ok, "setup --replace ca" in check.hint) == (None, True)
