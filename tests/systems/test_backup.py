@@ -1,7 +1,8 @@
 """deploy/backup beside each real system."""
 
+import re
+import shutil
 import subprocess
-import textwrap
 import time
 from pathlib import Path
 
@@ -12,43 +13,18 @@ from lab.machines import booted
 from lab.programs import find
 from lab.waiting import require
 from lab.walkthrough import clusters_on
-from tests.systems.manual import ROOT, blocks
-from tests.systems.setup_hosts import with_command
+from tests.systems.backup_job import SERVICE, steps_of_backup
+from tests.systems.recipes import recipe
+from tests.systems.setup_hosts import tokens, with_command
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "backup"
 METRIC = 'backup_last_success_timestamp_seconds{backup_of="prod"}'
-MANUAL = (
-    (ROOT / "docs/operations.md").read_text().partition("\n## Back up the cluster")[2].partition("\n## ")[0]
-)
-SERVICE = "raft-backup@prod.service"
-
-
-def commands(words):
-    """Return the manual's only block of commands with these words."""
-    (found,) = (each for each in blocks("sh", MANUAL) if words in each)
-    return textwrap.dedent(found)
 
 
 def follow_the_manual(host, cluster, system):
     """Install the timer, and make the first backup."""
-    server = cluster.servers[0]
-    with_command(host, server)
-    token = commands(f"policy-{system.replace('openbao', 'vault')}.hcl").replace(
-        "vault ", f"{server.program} "
-    )
-    prefix = server.program.upper()
-    settings = (
-        commands("prod.env").replace("SYSTEM=vault", f"SYSTEM={system}").replace("VAULT_", f"{prefix}_")
-    )
-    for each in ("ADDR", "TOKEN"):
-        settings = settings.replace(f"CONSUL_{each}", f"CONSUL_HTTP_{each}")
-    for number, each in enumerate(cluster.servers, 1):
-        settings = settings.replace(f"https://10.0.0.{number}:8200", each.url)
-    if server.requires_client_certificate:
-        names = (f"{prefix}_CLIENT_CERT", f"{prefix}_CLIENT_KEY")
-        settings = settings.replace("\nEOF", "".join(f"\n{name}=${name}" for name in names) + "\nEOF")
-    host.run("mkdir -p /var/lib/prometheus/node-exporter")
-    result = host.sh(commands("install -D") + token + settings)
+    with_command(host, cluster.servers[0])
+    result = host.sh("".join(steps_of_backup(cluster, system)))
     assert result.returncode == 0, result.stderr + host.run(f"journalctl --unit {SERVICE}")
 
 
@@ -100,6 +76,36 @@ def test_only_a_saved_and_intact_snapshot_is_published(system, namespaces, tmp_p
         assert host.run("find backups -mindepth 1 -printf '%p %m'") == f"{path} 600"
         name, value = host.run("tail -n 1 metrics/raft-backup-prod.prom").split()
         assert (name, abs(time.time() - float(value)) < 120) == (METRIC, True)
+
+
+@pytest.mark.part("other")
+@pytest.mark.parametrize("system", ["vault", "openbao"])
+def test_the_job_is_removed_with_its_token_and_the_snapshots_stay(system, namespaces, tmp_path):
+    with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
+        (server,), before = cluster.servers, tokens(cluster.servers[0])
+        follow_the_manual(host, cluster, system)
+        host.run("".join(recipe("Remove the backup job")).replace("vault ", f"{server.program} "))
+        assert (tokens(server), "raft-backup" in host.run(f"{server.program} policy list")) == (before, False)
+        assert SERVICE not in host.run("systemctl list-timers")
+        assert host.run("find /etc /usr/local/bin /var/lib/prometheus -name '*raft-backup?*'") == ""
+        assert len(host.run("ls /var/backups/raft").split()) == 1
+
+
+@pytest.mark.lab
+def test_the_capabilities_of_the_unit_can_start_the_packaged_binary_of_vault(namespaces, tmp_path):
+    """Its packages set a file capability. Without SELinux, systemd would hide that with nosuid mounts."""
+    vault = shutil.copy(find("vault"), tmp_path)
+    subprocess.run([find("setcap"), "cap_ipc_lock=+ep", vault], check=True)
+
+    def starts_with(capabilities):
+        bounds = "".join(f",+{each.removeprefix('CAP_').lower()}" for each in capabilities.split())
+        command = [find("setpriv"), "--no-new-privs", f"--bounding-set=-all{bounds}", "env", vault, "version"]
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
+
+    if starts_with("CAP_DAC_OVERRIDE"):
+        pytest.skip("needs a temporary folder that is mounted without nosuid")
+    unit = (FOLDER / "raft-backup@.service").read_text()
+    assert starts_with(*re.findall(r"(?m)^CapabilityBoundingSet=(.*)", unit))
 
 
 @pytest.mark.lab

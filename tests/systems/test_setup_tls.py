@@ -33,6 +33,7 @@ pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
 SECURITY = (ROOT / "docs" / "security.md").read_text()
 JOIN = "raft-exporter setup --join -"
+UNLIMITED = "can sign for any website"
 NOTIFIED_WITHIN = 120.0
 """Seconds after which the pager would have heard of a sidecar that is not scraped, or gets no reports."""
 
@@ -42,6 +43,16 @@ def until_well(*machines, more=""):
         require(
             f"doctor on {each.name} passes", lambda each=each: not each.sh(DOCTOR.strip() + more).returncode
         )
+
+
+def offer_instead(package, machines, home):
+    """Give the machines another package to install. Return a copy of the one that they had."""
+    (built,) = (machines[0].root / "root").glob("*.deb")
+    present = shutil.copy(built, home / "present.deb")
+    for machine in machines:
+        machine.run("rm raft-exporter_*.deb")
+        shutil.copy(package, machine.root / "root")
+    return present
 
 
 def test_the_guide_with_certificates_from_an_intermediate_ca_delivers_a_test_alert(tmp_path):
@@ -86,12 +97,8 @@ def test_a_running_cluster_is_converted_with_only_the_page_for_a_killed_server(t
     """The cluster is from the last release, and so are the rules and the Alertmanager file."""
     with booted(3, tmp_path, "nomad") as machines, clusters_on(machines, tmp_path, "nomad"):
         first, second, third = machines
-        (built,) = (first.root / "root").glob("*.deb")
-        present, released = shutil.copy(built, tmp_path / "present.deb"), released_package(tmp_path)
-        for machine in machines:
-            machine.run("rm raft-exporter_*.deb")
-            shutil.copy(released, machine.root / "root")
-        old = scrape_job(set_up(*machines))
+        present = offer_instead(released_package(tmp_path), machines, tmp_path)
+        old = scrape_job(set_up(*machines, options=" --no-tls --no-write-probe"))
         first.variables = {}
         with monitoring(first, old) as receiver:
             until_scraped(first)
@@ -122,13 +129,19 @@ def test_a_running_cluster_is_converted_with_only_the_page_for_a_killed_server(t
         assert "write_probe" not in copy_of(second, "raft-exporter.yml")
 
 
-def test_the_ca_is_replaced_without_a_notification(tmp_path):
+def test_a_ca_without_limits_keeps_working_and_is_replaced_without_a_notification(tmp_path):
     with booted(3, tmp_path, "vault") as machines, clusters_on(machines, tmp_path, "vault"):
         first, *others = machines
         trusted = "/etc/prometheus/raft-tls-prod/ca.crt"
         create, join = re.findall(r"`(raft-exporter setup [^`]*--replace ca)`", SECURITY)
+        present = offer_instead(released_package(tmp_path, "0.11.0"), machines, tmp_path)
         with monitoring(first, scrape_job(set_up(*machines))) as receiver:
             until_scraped(first)
+            for machine in machines:
+                machine.run(f"apt install --yes --reinstall {present}")
+                until_well(machine)
+                assert UNLIMITED in machine.run(DOCTOR, COLUMNS="200")
+            assert "Nothing to change." in first.run(YES)
             old = copy_of(first, "own-tls/ca.crt")
             assert f"First append {FOLDER}/own-tls/ca.crt to {trusted}" in first.run(create)
             first.run(f"cat {FOLDER}/own-tls/ca.crt >> {trusted}; systemctl reload prometheus")
@@ -140,7 +153,20 @@ def test_the_ca_is_replaced_without_a_notification(tmp_path):
             assert first.run("curl --silent localhost:9090/api/v1/targets").count('"health":"up"') == 3
         assert copy_of(first, "own-tls/ca.crt") != old
         for each in others:
+            assert UNLIMITED not in each.run(DOCTOR, COLUMNS="200")
             assert "raft_exporter_build_info" in first.run(f"{CURL} https://{each.address}:19641/metrics")
+
+
+def test_prometheus_gets_in_with_a_copy_of_a_password_file_that_setup_accepts(tmp_path):
+    with booted(1, tmp_path, "nomad") as (host,), clusters_on([host], tmp_path, "nomad"):
+        job, path = scrape_job(set_up(host)), host.root / FOLDER[1:] / "web.password"
+        path.write_text("\ufeffpässwörd für prod\r\n")
+        assert "byte order mark" in refusal(host)
+        path.write_text("pässwörd für prod\r\n")
+        host.run(YES)
+        with monitoring(host, job):
+            targets = "curl --silent localhost:9090/api/v1/targets"
+            require("the target is up", lambda: '"health":"up"' in host.run(targets), 1.0)
 
 
 def test_no_plain_sidecar_joins_unnoticed(tmp_path):
