@@ -110,7 +110,7 @@ _CHANGING: Final[list[_Json]] = [{}, {"bearer": []}]
 _STATUSES: Final = {
     400: "A parameter or the body is invalid.",
     401: "The credentials are missing or wrong. WWW-Authenticate names the expected ones.",
-    403: "No token for changes is configured, or the client certificate is not allowed.",
+    403: "No token for changes is configured, or this host or its client certificate is not allowed.",
     404: "The member does not exist or has no override.",
     408: "The body was not received in time.",
     409: "No loss of data is open.",

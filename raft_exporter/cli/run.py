@@ -17,8 +17,9 @@ from raft_exporter import config as configuration
 from raft_exporter.cli.flags import TOKEN, variables_without_effect, with_flags, with_unit_files
 from raft_exporter.config import Config
 from raft_exporter.config.programs import SYSTEM_NAMES
-from raft_exporter.config.protection import check_kept, in_use
+from raft_exporter.config.protection import check_kept, has_listen_of_setup, in_use
 from raft_exporter.config.schema import ProbePort
+from raft_exporter.config.strict_yaml import Faults, read_text
 from raft_exporter.runtime.dns_lookups import LookupThreads
 from raft_exporter.runtime.errors import RaftExporterError
 from raft_exporter.runtime.logs import Level, LogFormat, event, setup
@@ -26,7 +27,7 @@ from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.systemd import Notifier
 from raft_exporter.runtime.tasks import Tasks, start_once
 from raft_exporter.sidecar import Sidecar
-from raft_exporter.sources.node_api.registry import NAMES
+from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS
 
 _log = logging.getLogger(__name__)
 
@@ -141,7 +142,23 @@ def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> No
     setup(settings.log.level, settings.log.format)
     for warning in variables_without_effect(os.environ):
         event(_log, logging.WARNING, "setting without effect", setting=warning)
-    asyncio.run(_run(settings, load))
+    is_by_user = bool(flags["listen"]) or (settings.web.listen is not None and not _is_from_setup(config))
+    asyncio.run(_run(settings, load, refuses_strangers=_has_credentials(settings) and not is_by_user))
+
+
+def _is_from_setup(path: Path | None) -> bool:
+    """Return whether ``setup`` wrote ``web.listen`` in this file. A pipe is not read a second time."""
+    return path is not None and path.is_file() and has_listen_of_setup(read_text(path, Faults(str(path))))
+
+
+def _has_credentials(config: Config) -> bool:
+    """Return whether the sidecar has a token or a login role for its server.
+
+    If the system is still to be detected, the variable of any system counts, such as ``VAULT_TOKEN``.
+    """
+    api = config.node.api
+    adapters = (adapter for kind, adapter in SYSTEMS.items() if api.kind in {None, kind})
+    return bool(api.token_file or api.login.role) or any(each.environment_token() for each in adapters)
 
 
 def _use_one_heap() -> None:
@@ -150,7 +167,7 @@ def _use_one_heap() -> None:
         ctypes.CDLL(None).mallopt(_M_ARENA_MAX, 1)
 
 
-async def _run(config: Config, load: Callable[[], Config]) -> None:
+async def _run(config: Config, load: Callable[[], Config], *, refuses_strangers: bool) -> None:
     stop, hangup = asyncio.Event(), asyncio.Event()
     loop = asyncio.get_running_loop()
     loop.set_default_executor(LookupThreads())
@@ -159,7 +176,7 @@ async def _run(config: Config, load: Callable[[], Config]) -> None:
     loop.add_signal_handler(signal.SIGHUP, hangup.set)
     notifier = Notifier.from_environment(os.environ)
     token = os.environ.get(TOKEN)
-    sidecar = Sidecar(config, Secret(token) if token else None, load)
+    sidecar = Sidecar(config, Secret(token) if token else None, load, refuses_strangers=refuses_strangers)
     tasks = Tasks()
     try:
         if await _finished_before(stop, sidecar.start()):

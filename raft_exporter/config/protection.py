@@ -1,12 +1,26 @@
-"""Keeps a reload from removing the settings that protect the sidecar, such as authentication and TLS.
+"""The settings that protect the sidecar, such as authentication and TLS, and what may turn them off.
 
 A configuration file can be empty or cut off by accident. Removing such a setting therefore needs a restart.
 """
 
+import re
 from collections.abc import Mapping, Set
+from typing import Final
 
 from raft_exporter.config.schema import Config
 from raft_exporter.runtime.errors import ConfigError
+
+_LISTEN_OF_SETUP: Final = re.compile(
+    r'(?m)^ +listen: \[":[0-9]+"\] # for Prometheus and the other sidecars\s*$'
+)
+
+
+def has_listen_of_setup(text: str) -> bool:
+    """Return whether ``web.listen`` in the text of a configuration is still the line that ``setup`` wrote.
+
+    An address that the user has set opens the port to all hosts. That line only gives the sidecar its port.
+    """
+    return _LISTEN_OF_SETUP.search(text) is not None
 
 
 def protection(config: Config) -> Set[str]:

@@ -292,7 +292,9 @@ class WebConfig(Struct, frozen=True):
         Meta(
             min_length=1,
             description="Addresses to listen on. ':port' means all addresses, port 0 a free port. Prometheus "
-            f"and the other sidecars must be able to connect. Default: '{DEFAULT_LISTEN}'.",
+            "and the other sidecars must be able to connect. If you set this key, each host that "
+            "reaches the port can read everything, unless it needs a password or a client certificate. The "
+            f"line that 'setup' writes does not have that effect. Default: '{DEFAULT_LISTEN}'.",
         ),
     ] = None
     socket: Annotated[

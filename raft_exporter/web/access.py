@@ -3,6 +3,8 @@
 - If the web configuration file has users, each request needs a user's password or the token. Only
   the runbook needs neither, because it is the same on each sidecar.
 - If the sidecars share a secret, a request for a report needs a proof of that secret or the token.
+- A sidecar with a token for its server must not show everybody what that server guards. If it requires
+  neither a password nor a client certificate, strangers get only ``FOR_STRANGERS`` and the runbook.
 - A change always needs the token.
 - A request through the Unix socket needs no credentials, because file permissions protect the socket.
 """
@@ -31,6 +33,7 @@ from raft_exporter.sources.sidecars.proof import (
     verify_request,
 )
 from raft_exporter.web.credentials import Passwords, authorization_of, same, user_of
+from raft_exporter.web.member_hosts import MemberHosts, parse_ip
 
 _log = logging.getLogger(__name__)
 
@@ -45,11 +48,27 @@ HTTP_REASONS: Final = (
 """The ``reason`` labels of rejected requests in ``raft_exporter_rejected_total``."""
 
 REPORT: Final = "/api/v1/report"
+FOR_STRANGERS: Final = frozenset({"/metrics", "/sd", "/-/healthy", "/-/ready"})
+"""The paths that Prometheus and health probes need."""
+ONLY_FOR_MEMBERS: Final = (
+    "this sidecar has a token for its server, but no password, so it shows this only to the cluster's hosts. "
+    "Run the command on a server, or use an SSH tunnel or kubectl port-forward. "
+    "Or add TLS and a password: raft-exporter setup --tls, or web.config_file. "
+    "To let everybody read it, set web.listen or --listen to an address such as 0.0.0.0:{port}"
+)
 
 _MAX_TOKEN: Final = 4096
 _EXPECTED_TOKEN: Final = "expected this sidecar's bearer token"  # noqa: S105 - a message
 _SIGNED_REQUEST: Final = web.RequestKey("signed_request", VerifiedRequest)
 """The key under which a request keeps its verified signature, so that the response can be signed too."""
+
+
+class StrangerError(web.HTTPForbidden):
+    """The refusal of a host that is not a member. ``port`` is the port that it has connected to."""
+
+    def __init__(self, port: int) -> None:
+        super().__init__(reason=ONLY_FOR_MEMBERS.format(port=port))
+        self.port = port
 
 
 class Rights(Struct):
@@ -99,6 +118,8 @@ class Access:
         self._requests_left = math.inf
         self._counted_at = clock()
         self.rights = Rights(with_token=False)
+        self.members: MemberHosts | None = None
+        """The other hosts that may read everything without credentials. None stands for all hosts."""
 
     def take(
         self,
@@ -135,8 +156,11 @@ class Access:
             if route == REPORT:
                 self._check_sidecar(request)
             is_exempt = route in public or (route == REPORT and self._secrets is not None)
-            if self.settings.users and not is_exempt:
-                await self._check_user(request)
+            if self.settings.users:
+                if not is_exempt:
+                    await self._check_user(request)
+            elif self.members and not self.settings.requires_certificate and route not in public:
+                await self._check_host(request, route, self.members)
         return await handler(request)
 
     def check_change(self, request: web.Request) -> None:
@@ -151,8 +175,10 @@ class Access:
         raise self._refusal(request, "wrong_token", _EXPECTED_TOKEN, "Bearer")
 
     def close(self) -> None:
-        """Stop the thread that compares passwords."""
+        """Stop the thread that compares passwords, and the lookups of the members' names."""
         self._passwords.close()
+        if self.members is not None:
+            self.members.close()
 
     def _check_rate(self) -> None:
         """Raise HTTPTooManyRequests if the rate limit is used up. All clients share one token bucket."""
@@ -196,6 +222,28 @@ class Access:
             expected = "expected a proof of the secret that the sidecars share"
             raise self._refusal(request, "wrong_proof", expected, f"{SCHEME}, Bearer")
 
+    async def _check_host(self, request: web.Request, route: str, members: MemberHosts) -> None:
+        """Raise StrangerError if a stranger asks for more than it may read.
+
+        Only the addresses of the connection count, because a client can send any ``X-Forwarded-For``.
+        """
+        if route in FOR_STRANGERS or self._has_token(request):
+            return
+        if request.method not in {"GET", "HEAD"}:
+            self.check_change(request)
+        own, port, *_ = request.get_extra_info("sockname", ("", 0))
+        if (address := parse_ip(request.remote or "")) is not None:
+            is_local = address.is_loopback or address == parse_ip(own)
+            if is_local or _SIGNED_REQUEST in request or await members.include(address):
+                if route == REPORT:
+                    members.add_sidecar(address)
+                return
+        # Without a shared secret, nothing tells a stranger from a member's sidecar at an unknown address. So
+        # a report is refused only while no such sidecar can exist. Otherwise, the monitoring would break.
+        if route != REPORT or members.are_all_asking():
+            self._rejected("no_credentials")
+            raise StrangerError(port)
+
     async def _check_user(self, request: web.Request) -> None:
         if self._has_token(request):
             return
@@ -207,6 +255,10 @@ class Access:
         right = scheme == "basic" and await self._passwords.right(_address(request), *user_of(given))
         if right is None:
             raise self._too_many(1.0)
+        if not right and scheme == "basic" and _is_from_status_page(request):
+            # The password has changed. After status 401, the browser would ask for it again at each retry.
+            self._rejected("wrong_password")
+            raise web.HTTPForbidden(reason="the user name or the password is wrong")
         if not right:
             challenge = 'Basic realm="raft-exporter", charset="UTF-8"'
             expected = "expected a user name and password"
@@ -242,6 +294,12 @@ async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResp
     if signed is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):
         response.headers[HEADER] = signed.proof(response.status, response.body)
     return response
+
+
+def _is_from_status_page(request: web.Request) -> bool:
+    """Return whether the status page has sent a request in the background."""
+    headers = request.headers
+    return headers.get("X-Requested-With") == "status-page" or headers.get("Accept") == "text/event-stream"
 
 
 def _route_of(request: web.Request) -> str:

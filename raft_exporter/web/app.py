@@ -19,10 +19,10 @@ from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.views.api_responses import Fault
 from raft_exporter.views.text_format import CONTENT_TYPE, OPENMETRICS, OPENMETRICS_CONTENT_TYPE
-from raft_exporter.web.access import Access, prove_answer
+from raft_exporter.web.access import Access, StrangerError, prove_answer
 from raft_exporter.web.api import Handlers, Parts
 from raft_exporter.web.page import page_routes
-from raft_exporter.web.runbook import RUNBOOK_PATHS, runbook_routes, sign_in_page
+from raft_exporter.web.runbook import RUNBOOK_PATHS, members_only_page, runbook_routes, sign_in_page
 from raft_exporter.web.stream import PageStream, Seconds
 
 _log = logging.getLogger(__name__)
@@ -130,9 +130,11 @@ async def _errors_as_json(request: web.Request, handler: Handler) -> web.StreamR
     except web.HTTPException as error:
         if error.status < 400:
             raise
-        asks_password = error.headers.get("WWW-Authenticate", "").startswith("Basic")
-        if asks_password and "text/html" in request.headers.get("Accept", ""):
+        is_browser = "text/html" in request.headers.get("Accept", "")
+        if is_browser and error.headers.get("WWW-Authenticate", "").startswith("Basic"):
             response = sign_in_page(request)
+        elif is_browser and isinstance(error, StrangerError):
+            response = members_only_page(request, error.port)
         else:
             response = _error(error.status, error.reason)
         for name in _ERROR_HEADERS & error.headers.keys():

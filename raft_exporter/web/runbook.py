@@ -66,6 +66,23 @@ _SIGN_IN: Final = """\
 <a href="{folder}security.html#tls-and-passwords">TLS and passwords</a> says where it is stored.</p>
 <p>The <a href="{folder}runbook.html">runbook</a> needs no password.</p>
 """
+_MEMBERS_ONLY: Final = """\
+<h1>Only the cluster's hosts can open this page</h1>
+<p>This sidecar has a token for its server, but no password. So other hosts get only its metrics and the
+<a href="{folder}runbook.html">runbook</a>.</p>
+<h2>See the status now</h2>
+<p>Run <code>raft-exporter status</code> on a server. Or forward the port with one of these commands, and open
+<code>http://localhost:{port}</code>:</p>
+<pre><code>ssh -L {port}:localhost:{port} SERVER
+kubectl port-forward POD {port}</code></pre>
+<h2>Make this link work</h2>
+<ul>
+<li>Add <a href="{folder}security.html#tls-and-passwords">TLS and a password</a>, with
+<code>raft-exporter setup --tls</code> or <code>web.config_file</code>.</li>
+<li>Or let everybody who reaches the port read everything: set <code>web.listen</code> or
+<code>--listen</code> to an address such as <code>0.0.0.0:{port}</code>, and restart the sidecar.</li>
+</ul>
+"""
 
 
 def runbook_routes() -> list[web.RouteDef]:
@@ -75,11 +92,20 @@ def runbook_routes() -> list[web.RouteDef]:
 
 def sign_in_page(request: web.Request) -> web.Response:
     """Return the page that a browser shows if its user has no valid password."""
+    return _refusal(request, 401, "Sign in", _SIGN_IN)
+
+
+def members_only_page(request: web.Request, port: int) -> web.Response:
+    """Return the page that a browser shows on a host that may not read the status page at ``port``."""
+    return _refusal(request, 403, "Only for the cluster's hosts", _MEMBERS_ONLY, port=port)
+
+
+def _refusal(request: web.Request, status: int, title: str, body: str, **values: int) -> web.Response:
     # The links are relative, because a proxy can serve the sidecar below a path.
     folder = "../" * (request.rel_url.raw_path.count("/") - 1) + "page/"
-    page = _PAGE.format(title="Sign in", body=_SIGN_IN.format(folder=folder), status_link="", folder=folder)
+    page = _PAGE.format(title=title, body=body.format(folder=folder, **values), status_link="", folder=folder)
     return web.Response(
-        status=401, text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY}
+        status=status, text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY}
     )
 
 
