@@ -247,17 +247,28 @@ class SidecarClient:
         A client gets credentials only if its connection uses HTTPS, and verifies the certificate.
         """
         given, tls = self.for_others
-        try:
-            groups = _TARGETS.decode(self.document("/sd"))
-        except (msgspec.DecodeError, UnicodeDecodeError) as error:
-            raise ClientError(self._not_a_sidecar(str(error))) from error
         clients = {}
-        for group in groups:
+        for group in self._targets():
             peer, scheme = group.labels.get("__meta_raft_peer", ""), group.labels.get("__scheme__", "http")
             credentials = given if scheme == "https" and tls.verify else _NO_CREDENTIALS
             if group.targets:
                 clients[peer] = SidecarClient(f"{scheme}://{group.targets[0]}", credentials, tls)
         return clients
+
+    def member_addresses(self) -> list[str]:
+        """Return the Raft addresses of the members, even if the sidecar takes this host for a stranger."""
+        try:
+            return [member.address for member in self.cluster().members]
+        except ClientError as error:
+            if error.status != HTTPStatus.FORBIDDEN:
+                raise
+        return [group.labels.get("__meta_raft_address", "") for group in self._targets()]
+
+    def _targets(self) -> list[TargetGroup]:
+        try:
+            return _TARGETS.decode(self.document("/sd"))
+        except (msgspec.DecodeError, UnicodeDecodeError) as error:
+            raise ClientError(self._not_a_sidecar(str(error))) from error
 
     def renew_token(self) -> None:
         """Let the sidecar renew its token for Vault or OpenBao, which adds one entry to the Raft log."""

@@ -13,9 +13,12 @@ from click.testing import CliRunner
 from raft_exporter.cli import run
 from raft_exporter.cli.host_setup.sidecar_config import configuration_text
 from raft_exporter.config.web_file import WebSettings
+from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.proof import OutgoingRequest
+from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web.access import REPORT
+from raft_exporter.web.client import SidecarClient
 from raft_exporter.web.member_hosts import FORGOTTEN_AFTER, LOOKUP_AGE, SILENT_AFTER, MemberHosts
 from raft_exporter.web.runbook import RUNBOOK_PATHS
 from tests.web.fake_sidecar import FakeSidecar
@@ -168,6 +171,18 @@ async def test_a_signed_request_identifies_another_address_of_a_member(port, sec
     assert await port.ask("10.1.0.3") == 403
     await port.ask("10.1.0.3", REPORT, {"Authorization": OutgoingRequest([secret or TOKEN]).authorization})
     assert await port.ask("10.1.0.3") == 200
+
+
+def test_a_command_of_a_stranger_shows_the_refusal_but_setup_finds_the_members(monkeypatch):
+    monkeypatch.setattr(web.BaseRequest, "remote", STRANGER)
+    sidecar = FakeSidecar()
+    sidecar.access.members = MemberHosts(dict)
+    sidecar.groups = [TargetGroup((f"{N2}:19641",), {"__meta_raft_peer": "n2", "__meta_raft_address": "b:1"})]
+    with sidecar:
+        client = SidecarClient(sidecar.url)
+        with pytest.raises(ClientError, match=r"denies access: .* Run the command on a server"):
+            client.cluster()
+        assert client.member_addresses() == ["b:1"]
 
 
 def of_setup(port):
