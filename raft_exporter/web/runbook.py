@@ -56,7 +56,11 @@ _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in manual_pages
 }
 _STYLE: Final = ("page.css", "icon.svg")
 _ARCHIVE: Final = "manual.tar"
-RUNBOOK_PATHS: Final = frozenset(f"/page/{name}" for name in (*_SERVED_AS.values(), *_STYLE, _ARCHIVE))
+_STALE_ICON: Final = "icon-unknown.svg"
+"""The icon of a status page that is not up to date. The page needs it after its password has changed."""
+RUNBOOK_PATHS: Final = frozenset(
+    f"/page/{name}" for name in (*_SERVED_AS.values(), *_STYLE, _STALE_ICON, _ARCHIVE)
+)
 """The paths of all files of the runbook. They come from the package, and contain nothing about a cluster."""
 
 _SIGN_IN: Final = """\

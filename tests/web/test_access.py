@@ -101,6 +101,15 @@ def compared(monkeypatch):
 # passwords
 
 
+@pytest.mark.parametrize("header", [{"X-Requested-With": "status-page"}, {"Accept": "text/event-stream"}])
+async def test_the_status_page_is_not_asked_again_for_a_password_that_has_changed(header):
+    sidecar = FakeSidecar()
+    sidecar.access.take(TOKEN, USERS)
+    async with sidecar.client(headers=header) as session:
+        old = await session.get("/api/v1/cluster", headers={"Authorization": basic(password="old")})
+        assert (old.status, (await session.get("/api/v1/cluster")).status) == (403, 401)
+
+
 @pytest.mark.parametrize(
     "authorization",
     [

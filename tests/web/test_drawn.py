@@ -671,7 +671,22 @@ def test_the_page_has_the_same_words_as_the_terminal(show):
             "async ([name, value]) => (await import('/page/words.js'))[name](value)", [name, value]
         )
 
-    for seconds in (None, 0, 0.004, 9.99, 9.996, 10, 59.4, 59.6, 60, 3599.4, 3599.6, 3600, 90_061.0):
+    for seconds in (
+        None,
+        0,
+        0.004,
+        9.99,
+        9.996,
+        10,
+        59.4,
+        59.6,
+        60,
+        3599.4,
+        3599.6,
+        3600,
+        90_061.0,
+        2_591_940,
+    ):
         assert words("duration", seconds) == duration(seconds), seconds
     for states in itertools.combinations_with_replacement((State.ONLINE, State.OFFLINE, State.UNKNOWN), 5):
         quorum = quorum_view(list(states), 7)
@@ -720,6 +735,26 @@ def test_a_held_stop_is_shown_with_its_deadline_in_place_of_its_maintenance(show
     page = show(replace(view, health=replace(view.health, held_stops=stops)))[1].page
     expect(page.locator("#checks li").first).to_have_text("systemd will stop n2 at 11:36:45 UTC. Cancel it.")
     expect(page.locator("#checks")).not_to_contain_text("maintenance")
+
+
+def test_a_maintenance_does_not_invite_an_unsafe_restart(show):
+    sidecars = Sidecars().run(40)
+    sidecars.maintain("n1")
+    sidecars.run(5).block("n3", reports=True)
+    checks = show(sidecars.run(40).view("n1"))[1].page.locator("#checks")
+    expect(checks).to_contain_text("n1 is in maintenance. Do not restart n1 now.")
+    expect(checks).not_to_contain_text("reserved")
+
+
+def test_a_maintenance_ends_by_the_clock_of_the_sidecar_and_names_what_it_mutes(show):
+    view = in_maintenance()
+    n1, n2, n3 = view.members
+    n2 = replace(n2, override=replace(n2.override, expires_in_seconds=30 * 86400 - 60))
+    health = HealthView("ok", (replace(offline_check("n2"), muted=True),))
+    # That is 1 January 2001 at noon, so that the end is in January in each time zone.
+    page = show(replace(view, members=(n1, n2, n3), health=health, at=978_350_400.0))[1].page
+    expect(page.locator("#checks .maintenance")).to_contain_text(re.compile(r"2001.*\(in 29d23h\)"))
+    expect(page.locator("#checks [data-severity=muted]")).to_contain_text("Muted by a maintenance")
 
 
 def test_a_long_reason_has_the_whole_width_of_a_phone(show):
@@ -792,7 +827,7 @@ def test_an_override_that_is_not_stored_has_a_visible_warning(show):
     for label, text in (("Reason", "disk swap"), ("Your name", "ann"), ("Token", TOKEN)):
         page.get_by_label(label).fill(text)
     page.get_by_role("button", name="Set").click()
-    warning = page.locator("#not-stored")
+    warning = page.locator("#change-warning")
     expect(warning).to_contain_text("not stored")
     expect(warning).to_be_in_viewport()
     page.get_by_role("button", name="Dismiss").click()

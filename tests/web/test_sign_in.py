@@ -6,6 +6,7 @@ import subprocess
 
 import bcrypt
 import pytest
+from aiohttp.web import BaseRequest
 from playwright.sync_api import expect
 
 from lab.programs import find
@@ -13,6 +14,7 @@ from raft_exporter.config.web_file import WebSettings
 from raft_exporter.runtime.packaged_files import manual_text
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.unix_socket import SOCKET
+from raft_exporter.web.member_hosts import MemberHosts
 from tests.e2e.browser import appearance_faults
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 from tests.web.tls import CA
@@ -81,6 +83,36 @@ def test_a_wrong_token_in_the_override_dialog_does_not_sign_the_user_out(browser
         for field, text in {"reason": "disk swap", "author": "ann", "token": "wrong"}.items():
             page.locator(f"#change [name={field}]").fill(text)
         page.locator("#change-submit").click()
-        expect(page.locator("#change-error")).to_have_text("expected this sidecar's bearer token")
+        expect(page.locator("#change-error")).to_contain_text("The token is wrong.")
         assert page.reload().status == 200
         page.wait_for_selector("#live[data-live=live]")
+
+
+def test_a_changed_password_is_named_and_the_browser_is_not_asked_again(browser):
+    with guarded() as sidecar, browser.new_context() as context:
+        page, challenges = context.new_page(), []
+        page.goto(sidecar.url.replace("://", "://ann:hush@"))
+        page.goto(sidecar.url)
+        page.wait_for_selector("#live[data-live=live]")
+        page.on("response", lambda response: response.status == 401 and challenges.append(response.url))
+        sidecar.access.take(
+            Secret(TOKEN), WebSettings(users={"ann": bcrypt.hashpw(b"new", bcrypt.gensalt(4))})
+        )
+        expect(page.locator("#stale")).to_contain_text("the password has changed. Reload this page")
+        refused = sidecar.refused.total()
+        expect(page.locator("#stale")).to_contain_text("is 10s old")
+        assert (challenges, sidecar.refused.total()) == ([], refused)
+
+
+def test_a_stranger_gets_a_readable_page_with_the_ways_out(browser, monkeypatch):
+    monkeypatch.setattr(BaseRequest, "remote", "10.9.9.9")
+    sidecar = FakeSidecar()
+    sidecar.access.members = MemberHosts(dict)
+    with sidecar, browser.new_context() as context:
+        page = context.new_page()
+        assert page.goto(sidecar.url).status == 403
+        for way in (f"kubectl port-forward POD {sidecar.port}", "setup --tls", f"0.0.0.0:{sidecar.port}"):
+            expect(page.locator("main")).to_contain_text(way)
+        assert appearance_faults(page) == []
+        page.get_by_role("link", name="TLS and a password").click()
+        expect(page.locator("#tls-and-passwords")).to_be_visible()

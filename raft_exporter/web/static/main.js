@@ -1,6 +1,7 @@
 // Connects to the sidecar's event stream and updates all sections of the page.
 
 import { drawConnectivity } from "./connectivity.js";
+import { change, drawDialog, setUpDialog } from "./dialog.js";
 import { byId, setText } from "./dom.js";
 import { addEvents, eventsSince, resetEvents } from "./events.js";
 import { drawHead, showConnection } from "./head.js";
@@ -8,7 +9,7 @@ import { drawBlindSpots, drawHealth } from "./health.js";
 import { drawWrites, HOUR, historyOf } from "./history.js";
 import { drawLastContact } from "./last_contact.js";
 import { drawMembers } from "./members.js";
-import { change, drawOverrides, setUpOverrides } from "./overrides.js";
+import { drawOverrides, setUpOverrides } from "./overrides.js";
 import { findSidecars } from "./sidecars.js";
 import { follow } from "./stream.js";
 import { drawSummary } from "./summary.js";
@@ -44,7 +45,8 @@ function drawSections(view) {
   drawMembers(view, history, reasons, change);
   drawConnectivity(view, reasons);
   drawLastContact(view);
-  drawOverrides(view);
+  drawOverrides(view, change);
+  drawDialog(view);
   drawBlindSpots(view);
   setText(byId("version"), `raft-exporter ${view.version}`);
 }
@@ -52,6 +54,7 @@ function drawSections(view) {
 function start(hello) {
   reasons = hello.reasons;
   setUpOverrides(hello);
+  setUpDialog(hello);
   // Another version of the sidecar needs its own page. An open dialog delays the reload.
   if (version !== null && version !== hello.version && !byId("change").open) location.reload();
   version ??= hello.version;
@@ -67,11 +70,7 @@ function showAge(live, age, problem) {
 // In steps of 5 s, then of 1 min: screen readers announce each change.
 const coarse = (age) => wholeDuration(age < 60000 ? Math.max(Math.floor(age / 5000) * 5, 3) : Math.floor(age / 60000) * 60);
 
-// Show a changed override at once, not with the next message.
-change.done = async () => {
-  const response = await fetch("api/v1/cluster", { cache: "no-store" }).catch(() => null);
-  if (response?.ok) draw(await response.json());
-};
+change.draw = draw;
 
 await findSidecars();
 follow({ hello: start, cluster: draw, journal: resetEvents, news: addEvents, state: showAge });

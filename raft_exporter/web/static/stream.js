@@ -1,12 +1,15 @@
 // The connection to the sidecar's event stream. It reconnects by itself.
 
-import { json } from "./sidecars.js";
+import { isRefused, json } from "./sidecars.js";
 
 const RETRY_MS = 1000;
 const TIMEOUT_MS = 5000;
 const STALE_MS = 3000;
 const CONNECT_MS = 1000;
 const POLL_MS = 10000;
+const SILENT = "does not answer";
+const UNREACHABLE = "is unreachable";
+const REFUSES = "refuses access, for example because the password has changed. Reload this page to sign in again";
 
 /**
  * Call `on[kind](content)` for each message. Twice a second, call `on.state(live, age, problem)`: whether the page is
@@ -19,6 +22,8 @@ export function follow(on) {
   let openedAt = 0;
   let retryAt = 0;
   let shownAt = performance.now();
+  /** How the last connection has ended. It stays during the next attempt, so that the text does not flicker. */
+  let problem = SILENT;
 
   function open() {
     openedAt = performance.now();
@@ -26,10 +31,16 @@ export function follow(on) {
     for (const kind of ["hello", "cluster", "journal", "news"]) {
       source.addEventListener(kind, (event) => {
         lastMessageAt = performance.now();
+        problem = SILENT;
         on[kind](JSON.parse(event.data));
       });
     }
-    source.onerror = () => close(RETRY_MS);
+    source.onerror = () => {
+      // This state means that there was an answer. A stream hides its status, so another request must show a refusal.
+      if (source.readyState === EventSource.CLOSED) json("api/v1/uptime");
+      problem = UNREACHABLE;
+      close(RETRY_MS);
+    };
   }
 
   function close(pause) {
@@ -48,7 +59,7 @@ export function follow(on) {
       lastMessageAt = performance.now();
       on.cluster(view);
     }
-    on.state(view !== null, ageAt(performance.now()), "is unreachable");
+    on.state(view !== null, ageAt(performance.now()), isRefused() ? REFUSES : UNREACHABLE);
   }
 
   function check() {
@@ -59,11 +70,14 @@ export function follow(on) {
       return;
     }
     // If the sidecar is frozen or its host is down, the connection stays open without messages.
-    if (source && now - Math.max(lastMessageAt ?? 0, openedAt) > TIMEOUT_MS) close(0);
-    if (!source && now >= retryAt) open();
+    if (source && now - Math.max(lastMessageAt ?? 0, openedAt) > TIMEOUT_MS) {
+      problem = SILENT;
+      close(0);
+    }
+    if (!source && now >= retryAt && !isRefused()) open();
     const age = ageAt(now);
     const live = age !== null && age < STALE_MS;
-    if (live || now - shownAt > CONNECT_MS) on.state(live, age, source ? "does not answer" : "is unreachable");
+    if (live || now - shownAt > CONNECT_MS) on.state(live, age, isRefused() ? REFUSES : problem);
   }
 
   document.addEventListener("visibilitychange", () => {

@@ -17,7 +17,15 @@ export const drawnState = (member, state = member.state) =>
 /** Return the override of a member, even if only another sidecar has it. Null if it has none. */
 export const overrideOf = (member) => member.override ?? member.muted_by;
 
-/** Format a duration, for example 0.31s, 12s, 3m20s or 5h02m. */
+/** Return what mutes a problem of the member `peer`, or one of the whole cluster. */
+export function mutedBy(peer, members) {
+  const overridden = members.filter(overrideOf);
+  const own = overridden.filter(({ id }) => id === peer);
+  const muting = own.length ? own : overridden;
+  return muting.length && muting.every((member) => overrideOf(member).until_online) ? "a maintenance" : "an override";
+}
+
+/** Format a duration, for example 0.31s, 12s, 3m20s, 5h02m or 29d23h. */
 export function duration(seconds) {
   if (seconds === null || seconds === undefined) return UNKNOWN;
   if (seconds < 10) return `${seconds.toFixed(2)}s`;
@@ -25,6 +33,7 @@ export function duration(seconds) {
   const two = (number) => String(number).padStart(2, "0");
   if (whole < 60) return `${whole}s`;
   if (whole < 3600) return `${Math.floor(whole / 60)}m${two(whole % 60)}s`;
+  if (whole >= 2 * 86400) return `${Math.floor(whole / 86400)}d${two(Math.floor((whole % 86400) / 3600))}h`;
   return `${Math.floor(whole / 3600)}h${two(Math.floor((whole % 3600) / 60))}m`;
 }
 
