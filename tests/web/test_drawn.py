@@ -584,6 +584,8 @@ def test_markup_is_shown_as_text(show):
         expect(page.locator(place)).to_contain_text(MARKUP)
     page.get_by_role("button", name=f"Override {MARKUP}").click()
     expect(page.locator("#change-title")).to_have_text(f"Override {MARKUP}")
+    expect(page.locator("#present")).to_contain_text(MARKUP)
+    page.get_by_label(f"End {MARKUP}'s override").check()
     page.get_by_label("Reason").fill(MARKUP)
     page.get_by_label("Your name").fill(MARKUP)
     page.get_by_label("Token").fill(TOKEN)
