@@ -80,6 +80,7 @@ from raft_exporter.web.alertmanager import (
 )
 from raft_exporter.web.api import Parts
 from raft_exporter.web.app import make_app
+from raft_exporter.web.member_hosts import MemberHosts, hosts_of
 from raft_exporter.web.server import FULL, WebServer
 
 _log = logging.getLogger(__name__)
@@ -106,7 +107,8 @@ class Sidecar:
     """One sidecar. Call :meth:`start`, :meth:`run_until` and :meth:`stop` in the same event loop.
 
     ``token`` is the token from the environment. It overrides ``web.token_file``. ``load`` reads the
-    configuration for a reload. Only the event loop uses the cluster state, so there are no locks.
+    configuration for a reload. With ``refuses_strangers``, only the members' hosts may read everything
+    without a password. Only the event loop uses the cluster state, so there are no locks.
     """
 
     def __init__(
@@ -114,6 +116,8 @@ class Sidecar:
         config: Config,
         token: Secret | None = None,
         load: Callable[[], Config] | None = None,
+        *,
+        refuses_strangers: bool = False,
     ) -> None:
         loop = asyncio.get_running_loop()
         thresholds = Thresholds.of(config.node.heartbeat_timeout, config.policy)
@@ -139,6 +143,8 @@ class Sidecar:
         self._others = OtherSidecars(
             self.state, self._take, self.overrides.take, lambda: self._access.token, self._lookups
         )
+        if refuses_strangers:
+            self._access.members = MemberHosts(lambda: hosts_of(self.state, self._others.urls()))
         self._introductions = Introductions()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._node = NodeSources(

@@ -330,6 +330,8 @@ class Cluster(RaftCluster):
             on_host=self.on_host(number),
             certificates=self.certificates,
         )
+        if self.network.has_own_hosts:
+            server.namespace = self.network.namespace(number)
         if self.variant.auto_unseal and self.kind.has_seal:
             self.transit = self.transit or Transit(self, server.binary())
             server.use_transit(self.transit.seal)

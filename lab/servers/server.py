@@ -107,6 +107,8 @@ class Server(RaftNode):
         self.number = int(host.rpartition(".")[2])
         self.local = "127.0.0.1" if on_host else host
         """The address at which its sidecar reaches it."""
+        self.namespace = ""
+        """The network namespace of its host, if the cluster has created one."""
         self.stands_at = host
         """The host of its address in the Raft configuration."""
         self.hosts = tuple(hosts)

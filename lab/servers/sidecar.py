@@ -2,13 +2,13 @@
 
 import os
 import signal
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 
 import requests
 import yaml
 from msgspec.structs import asdict
 
-from lab.network import SIDECAR_PORT
+from lab.network import SIDECAR_PORT, inside
 from lab.servers import getting_started
 from lab.waiting import require
 from raft_exporter.demo.cluster import Process
@@ -25,6 +25,7 @@ class Sidecar(Process):
         super().__init__(f"sidecar of {server.name}", command, server.home / f"{server.name}.sidecar.log")
         self.address = f"{server.host}:{SIDECAR_PORT}"
         self.url = f"http://{self.address}"
+        self._on_host = lambda: inside(server.namespace) if server.namespace else nullcontext()
         self._session = requests.Session()
         self._session.trust_env = False
 
@@ -94,16 +95,21 @@ class Sidecar(Process):
     def view(self):
         """Return the cluster state, None if the sidecar does not answer."""
         try:
-            return self._session.get(f"{self.url}/api/v1/cluster", timeout=3).json() if self.running else None
+            return self._get("/api/v1/cluster").json() if self.running else None
         except requests.RequestException:
             return None
 
     def metrics(self):
         """Return the text of a scrape, None if the sidecar does not answer."""
         try:
-            return self._session.get(f"{self.url}/metrics", timeout=3).text if self.running else None
+            return self._get("/metrics").text if self.running else None
         except requests.RequestException:
             return None
+
+    def _get(self, path):
+        """Send a request from the sidecar's own host, because a sidecar with a token refuses strangers."""
+        with self._on_host():
+            return self._session.get(self.url + path, timeout=3)
 
 
 def _file_of(server):

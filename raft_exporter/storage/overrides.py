@@ -109,6 +109,9 @@ class OverrideService:
         self._state.overrides = self._active()
         for override in map(as_it_applies, changed):
             if override.peer in self._state.overrides:
+                if _replaces_maintenance(override, before.get(override.peer)):
+                    ending = replace(override, state="", reason="replaced", until_online=True)
+                    self._events.record_override(EntryKind.OVERRIDE_CLEARED, ending, name_of(override.peer))
                 self._events.record_override(EntryKind.OVERRIDE_SET, override, name_of(override.peer))
             elif override.peer in before:
                 ended = EntryKind.OVERRIDE_CLEARED if override.cleared else EntryKind.OVERRIDE_EXPIRED
@@ -143,3 +146,8 @@ class OverrideService:
         for peer, override in before.items():
             if peer not in active and peer in self._state.expected:
                 self._events.record_override(EntryKind.OVERRIDE_EXPIRED, override, self._state.name_of(peer))
+
+
+def _replaces_maintenance(new: Override, old: Override | None) -> bool:
+    """Return whether ``new`` ends a maintenance. Its own author only renews it with another maintenance."""
+    return old is not None and old.until_online and not (new.until_online and new.author == old.author)

@@ -20,6 +20,7 @@ from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
+from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.alerts.held_stops import HeldStops
 from raft_exporter.health.alerts.notifications import about_writes, suspected_outage
 from raft_exporter.health.alerts.remote import reaches_only_api
@@ -198,7 +199,9 @@ class MemberView(Struct, frozen=True):
     empty: bool = False
     """Whether the server runs without any data, and has not joined the cluster again."""
     reserved: bool = False
-    """Whether the member has an override, and the sidecars have reserved the next restart for it."""
+    """Whether the member has an override, the next restart is reserved for it, and that restart is safe."""
+    restart_refusal: str = ""
+    """Why the member must not restart now, although it is its turn. Empty in all other cases."""
 
     @property
     def is_not_counted(self) -> bool:
@@ -425,12 +428,17 @@ def cluster_view(
         )
         for mute in state.mutes.active(now)
     }
-    overridden = state.muted(now)
+    refusals = {
+        peer: _refusal(state, checks, verdict, peer, now)
+        for peer in state.muted(now)
+        if peer in names and checks.maintenance.is_reserved_for(state, peer, now)
+    }
     members = (
         replace(
             _with_standing(member_view(state, peer, name, now, wall), state, verdict),
             muted_by=mutes.get(peer),
-            reserved=peer in overridden and checks.maintenance.is_reserved_for(state, peer, now),
+            reserved=peer in refusals and not refusals[peer],
+            restart_refusal=refusals.get(peer, ""),
             empty=(peer, Sign.NOT_JOINED) in signs,
         )
         for peer, name in sorted(names.items(), key=itemgetter(1))
@@ -454,6 +462,12 @@ def cluster_view(
         at=wall,
         resumed_at=None if state.resumed_at == NEVER else wall - (now - state.resumed_at),
     )
+
+
+def _refusal(state: ClusterState, health: HealthChecks, verdict: Verdict, peer: str, now: float) -> str:
+    """Return why a member must not restart now. Empty if it may."""
+    advice = restart_advice(state, health, peer, now, verdict)
+    return "" if advice.safe else " ".join((f"Do not restart {advice.name} now.", *advice.reasons))
 
 
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:

@@ -6,7 +6,7 @@ UNKNOWN = "-"
 
 
 def duration(seconds: float | None) -> str:
-    """Format a duration, for example ``0.31s``, ``12s``, ``3m20s`` or ``5h02m``."""
+    """Format a duration, for example ``0.31s``, ``12s``, ``3m20s``, ``5h02m`` or ``29d23h``."""
     if seconds is None:
         return UNKNOWN
     if seconds < 10:
@@ -16,6 +16,8 @@ def duration(seconds: float | None) -> str:
         return f"{whole}s"
     if whole < 3600:
         return f"{whole // 60}m{whole % 60:02d}s"
+    if whole >= 2 * 86400:
+        return f"{whole // 86400}d{whole % 86400 // 3600:02d}h"
     return f"{whole // 3600}h{whole % 3600 // 60:02d}m"
 
 

@@ -277,7 +277,7 @@ def test_overrides_can_be_set_and_cleared_with_the_keyboard(victim, other_sideca
     keys.press("Tab")
     keys.type("wrong")
     keys.press("Enter")
-    expect(page.locator("#change-error[role=alert]")).to_have_text("expected this sidecar's bearer token")
+    expect(page.locator("#change-error[role=alert]")).to_contain_text("The token is wrong.")
     expect(page.get_by_role("dialog")).to_be_visible()
     assert other_sidecar.client.overrides().overrides == ()
     page.get_by_label("Token").fill("wr\u00f6ng \u2713")

@@ -65,6 +65,15 @@ def test_a_finished_maintenance_is_cleared_but_not_a_later_one(sidecar):
     assert "n2" in sidecar.state.overrides
 
 
+@pytest.mark.parametrize(
+    ("author", "until_online", "ends"), [("bob", False, True), ("bob", True, True), ("ann", True, False)]
+)
+def test_the_end_of_a_replaced_maintenance_is_an_event(sidecar, author, until_online, ends):
+    sidecar.overrides.set("n2", "ignore", HOUR, "ann", "upgrade", until_online=True)
+    sidecar.overrides.set("n2", "ignore", HOUR, author, "disk swap", until_online=until_online)
+    assert kinds(sidecar)[1:] == [EntryKind.OVERRIDE_CLEARED] * ends + [EntryKind.OVERRIDE_SET]
+
+
 def test_a_copy_of_a_report_does_not_bring_back_an_old_override(sidecar):
     """A sidecar with a new database does not know which overrides were cleared."""
     old = sidecar.overrides.set("n2", "offline", HOUR, "ann", "disk swap")

@@ -32,6 +32,7 @@ from raft_exporter.views.terminal.last_contact import contact_bars
 from raft_exporter.views.terminal.plain_text import printable
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched
 from raft_exporter.views.times import duration
+from tests.health.sidecars import Sidecars
 from tests.web import fake_sidecar
 from tests.web.fake_sidecar import offline_check, quorum_view
 
@@ -235,6 +236,16 @@ def test_a_maintenance_is_shown_as_one_with_its_end_and_its_reservation(reserved
     shown = " ".join(text(view(member(override=maintenance, reserved=reserved))).splitlines())
     assert "n1: maintenance by eve, expires in 10m00s (kernel)" in shown
     assert ("The next restart is reserved for n1." in shown) == reserved
+
+
+def test_the_reservation_is_not_shown_while_the_restart_is_unsafe():
+    sidecars = Sidecars().run(40)
+    sidecars.maintain("n1")
+    assert "is reserved for n1." in " ".join(text(sidecars.run(5).view("n1")).split())
+    sidecars.block("n3", reports=True)
+    shown = " ".join(text(sidecars.run(40).view("n1")).split())
+    assert "Do not restart n1 now." in shown
+    assert "reserved" not in shown
 
 
 def test_an_online_member_that_does_not_count_has_its_cause():

@@ -49,7 +49,7 @@ def _has_sidecar(plan: SidecarPlan, host: str) -> bool:
     """
     for port in dict.fromkeys((plan.port, *USUAL_PORTS[:2])):
         with suppress(ClientError):
-            members = SidecarClient(f"http://{join_address(host, port)}").cluster().members
-            if any(member.address in plan.members for member in members):
+            addresses = SidecarClient(f"http://{join_address(host, port)}").member_addresses()
+            if any(address in plan.members for address in addresses):
                 return True
     return False

@@ -147,6 +147,8 @@ def member_notes(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:
             )
         if member.reserved:
             yield Text(f"The next restart is reserved for {name}. Do not restart another server.", "bold")
+        elif member.restart_refusal:
+            yield Text(member.restart_refusal, "bold")
 
 
 def full_ids(view: ClusterView, names: Mapping[str, str]) -> Iterator[Text]:

@@ -3,7 +3,7 @@
 import { unreachable } from "./connectivity.js";
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
 import { drawProblem, newProblem, problemKey } from "./problem.js";
-import { list, overrideOf, time, wholeDuration } from "./words.js";
+import { list, mutedBy, overrideOf, time, wholeDuration } from "./words.js";
 
 const sentence = (text) => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 const inStage = (stage, checks) => checks.map((check) => ({ ...check, stage }));
@@ -48,16 +48,16 @@ function newMaintenance() {
   return item;
 }
 
-/** Say which member is in maintenance, and when that ends. */
-function drawMaintenance(item, member) {
-  const { name, reserved } = member;
+/** Say which member is in maintenance, and when that ends. `now` is the Unix time of the sidecar. */
+function drawMaintenance(item, member, now) {
+  const { name, reserved, restart_refusal: refusal } = member;
   const seconds = overrideOf(member).expires_in_seconds;
   const [title, text] = item.children;
   setText(title, `${name} is in maintenance.`);
   setText(text, [
-    reserved ? `The next restart is reserved for ${name}. Do not restart another server.` : `The next restart is not reserved for ${name}.`,
+    refusal || (reserved ? `The next restart is reserved for ${name}. Do not restart another server.` : `The next restart is not reserved for ${name}.`),
     `The maintenance ends when ${name} has restarted and caught up,`,
-    `or at ${time(Date.now() / 1000 + seconds, "short")} (in ${wholeDuration(seconds)}).`,
+    `or at ${time(now + seconds, "short")} (in ${wholeDuration(seconds)}).`,
   ].join(" "));
 }
 
@@ -84,9 +84,10 @@ export function drawHealth(view) {
   const ofProblem = (problem) => ({
     key: problemKey(problem),
     build: () => newProblem(problem),
-    draw: (item) => drawProblem(item, problem, problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : ""),
+    draw: (item) => drawProblem(item, { ...problem, mutedBy: mutedBy(problem.peer, members) },
+      problem.check.startsWith("peer_") ? unreachable(problem.peer, reporters) : ""),
   });
-  const ofMember = (member) => ({ key: `maintenance ${member.id}`, build: newMaintenance, draw: (item) => drawMaintenance(item, member) });
+  const ofMember = (member) => ({ key: `maintenance ${member.id}`, build: newMaintenance, draw: (item) => drawMaintenance(item, member, view.at) });
   // The maintenance of a held stop outlasts the deadline, so its end would mislead.
   const held = health.held_stops;
   const isInMaintenance = (member) => overrideOf(member)?.until_online && !held?.peers.includes(member.id);

@@ -72,7 +72,7 @@ function drawLine(line, text, problem) {
 function times(problem) {
   if (problem.stage === "ending") return `alert ends in ${wholeDuration(problem.ends_in_seconds)}`;
   const since = `since ${time(Date.now() / 1000 - problem.since_seconds, "short")} (${wholeDuration(problem.since_seconds)})`;
-  if (problem.muted) return `by an override, ${since}`;
+  if (problem.muted) return `by ${problem.mutedBy}, ${since}`;
   const wait = problem.notifies_in_seconds ?? 0;
   if (problem.stage === "confirming") return `${since}, alert in ${wholeDuration(Math.max(problem.active_in_seconds, wait))}`;
   if (!wait) return problem.alerted_seconds ? `${since}, alerting for ${wholeDuration(problem.alerted_seconds)}` : since;
