@@ -10,6 +10,8 @@ from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
 
 REMOVED = {
+    "command rules --without-inhibition": "`--without-inhibition`",
+    "variable RAFT_EXPORTER_RULES_WITHOUT_INHIBITION": "RAFT_EXPORTER_RULES_WITHOUT_INHIBITION",
     "route GET /api/v1/cluster > .reporters[].sees": "`reporters[].sees`",
     "route GET /api/v1/report > .assessment.covering": "`assessment.covering`",
     "route GET /api/v1/report > .assessment.departed": "`assessment.departed`",
