@@ -1,7 +1,6 @@
 """Decides whether restarted servers are back, for ``safe-to-restart --back``.
 
-A yes for the next restart does not prove that. The restart of a dead server is a repair, and gets a yes. And
-seven voters can spare one, so the others get a yes too.
+A yes for the same restart does not prove that, because the restart of a dead server is a repair.
 """
 
 from collections.abc import Iterator, Sequence

@@ -71,8 +71,8 @@ def safe_to_restart(
 
     MEMBER is its id, name, address or host. Default: the server of this sidecar. With several template units,
     each system with a server on the member's host must allow the restart. The exit code is 1 if a restart is
-    not safe now, and the output says why. All other voters must be online, and their logs known and up to
-    date. With seven or more voters, a restart can be safe although another voter is down.
+    not safe now, and the output says why. All other expected voters must be online, and their logs known and
+    up to date.
     """
     if choose and back:
         raise click.UsageError("expected --next or --back, not both")
