@@ -35,7 +35,7 @@ _TASKS: Final = {
         "status": "Show the state of the cluster.",
         "events": "Show the event log of a sidecar.",
         "recovery-plan": "Show how to recover a cluster that has lost its quorum or its data.",
-        "accept-loss": "Accept that committed writes are lost, or announce it.",
+        "accept-loss": "Accept a loss of committed writes or of a data volume.",
     },
     "Do planned work": {
         "safe-to-restart": "Check that a server can be restarted safely.",
