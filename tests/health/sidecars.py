@@ -62,10 +62,12 @@ class Sidecars:
             self[node].sidecar = replace(self[node].sidecar, **settings)
         return self
 
-    def without_proofs(self):
-        """Let the reports lack the voters' proofs, as those of 0.10.0 do."""
-        self.rewrite = lambda report: replace(report, assessment=replace(report.assessment, proofs=None))
-        return self.run(1)
+    def never_heard(self, *, stopped=(), deaf=()):
+        """Begin again with new sidecars, which have never had a report from these sidecars or ways."""
+        for node in self.stories:
+            self.restart(node)
+        self.stopped, self.deaf = set(stopped), set(deaf)
+        return self.run(5)
 
     def block(self, node, result=refused, *, ways=("in", "out"), reports=False):
         """Put a firewall before the Raft port of a node, and with ``reports`` also before its sidecar."""

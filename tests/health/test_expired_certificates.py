@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Outcome, Sign
+from raft_exporter.cluster.evidence import Outcome, Sign, WriteResult
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from tests.cluster.story import probe
@@ -61,6 +61,13 @@ def test_most_servers_are_enough_even_if_the_leaders_certificate_is_valid(kind, 
 def test_two_of_five_followers_are_no_outage(kind):
     sidecars = kind(5).run(10).configure("n4", "n5", api_sign=Sign.EXPIRED).run(20)
     assert (pages(sidecars), writes(sidecars), blocked_in_report(sidecars)) == (set(), {True}, [])
+
+
+def test_certificates_that_expire_during_an_outage_keep_its_start():
+    sidecars = ProbingSidecars().run(10).all_probes(WriteResult.FAILED).run(20)
+    began = sidecars.now - sidecars.view("n2").health.failed_writes.since_seconds
+    sidecars.configure(api_sign=Sign.EXPIRED).run(10)
+    assert sidecars.now - sidecars.view("n2").health.failed_writes.since_seconds == pytest.approx(began)
 
 
 def test_writes_work_through_the_followers_if_only_the_leaders_certificate_has_expired():

@@ -15,7 +15,7 @@ from raft_exporter.health.checks.causes import of_failure
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.connections import LOOPBACK
 from raft_exporter.health.checks.needs import LEADERS_REPORT
-from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, REPAIR_SEAL, SEAL_FAILING
+from raft_exporter.health.checks.node import DISK_FULL_SOON, LOG_GROWING, NEW_CREDENTIALS, SEAL_FAILING
 from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.checks.volume import ACCEPT_VOLUME, VOLUME_MISSING
 from raft_exporter.health.inputs.signs import Failure
@@ -42,7 +42,10 @@ def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
     problems = (*asked.verdict.problems, *asked.verdict.pending)
     lacks_leaders_report = LEADERS_REPORT in asked.health.findings.cant_tell.missing_sources
     if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
-        yield f"{asked.worded(failing).summary} A server that restarts can't unseal. {REPAIR_SEAL}"
+        yield (
+            f"{asked.worded(failing).summary} A server that restarts can't unseal. Restore access to the "
+            f"seal. {NEW_CREDENTIALS}"
+        )
     elif asked.health.sidecar.auto_unseal and lacks_leaders_report:
         yield (
             "Only the leader's sidecar knows whether auto-unseal works, and it sends no report. Start that "

@@ -308,9 +308,9 @@ DISK_FULL_SOON: Final = HealthCheck(
 )
 
 
-REPAIR_SEAL: Final = (
-    "Restore access to the seal. New credentials need a restart: if all voters work, restart one standby "
-    "without a yes. Restart the next server only after that one has unsealed."
+NEW_CREDENTIALS: Final = (
+    "New credentials need a restart: if all voters work, restart one standby without a yes, and the next "
+    "server only after that one is back."
 )
 
 SEAL_FAILING: Final = HealthCheck(
@@ -321,7 +321,8 @@ SEAL_FAILING: Final = HealthCheck(
     raise_after=seconds(30),
     summary="{member} can't use its auto-unseal backend.",
     solved="{member} could not use its auto-unseal backend.",
-    step=f"{causes.SEE_LOG} Snapshots fail meanwhile, and a server that restarts stays down. {REPAIR_SEAL}",
+    step=f"{causes.SEE_LOG} Then restore access to the seal. Until then, snapshots fail, and a server stays "
+    f"down after a restart. {NEW_CREDENTIALS}",
     condition=lambda inputs: [Finding()] if inputs.state.recent_opinion(inputs.now).seal_fails else [],
     subject=Subject.NODE,
     show_pending=True,

@@ -55,6 +55,9 @@ STEPS = {
     "other_ca": ("the operator has checked the certificate", "If the certificate is wrong"),
     "certificate_lacks_name": ("the operator has checked the certificate", "If the certificate is wrong"),
     "not_joined": ("its own sidecar sees no data, and the operator has found it", "After a fix"),
+    "volume_missing": ("the verdict proves that the quorum stays", ALLOWED),
+    "volume_mounted_late": ("the operator has checked the mount, and the quorum stays", ALLOWED),
+    "seal_failing": ("the operator has new credentials, and can lose one standby", "if all voters work"),
     "abandoned": ("a recovery has removed the member", "The cluster was recovered without"),
 }
 
@@ -90,7 +93,9 @@ def test_each_step_that_stops_a_member_asks_whether_the_cluster_needs_it():
         {"leader_stalled", "may_lead"},
         {"node_removed", "cant_rejoin", "bootstrapped", "recovered", "not_joined"},
     )
-    assert unasked == blocking_leaders | non_members | {"full_disk", "disk_full", "disk_was_full"}
+    full_disks = {"full_disk", "disk_full", "disk_was_full"}
+    # No sidecar can test new credentials for the seal, so their restart never gets a yes.
+    assert unasked == blocking_leaders | non_members | full_disks | {"seal_failing"}
 
 
 def test_two_clusters_name_no_side_as_the_one_without_the_data():

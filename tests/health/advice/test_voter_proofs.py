@@ -126,18 +126,18 @@ def test_the_death_of_a_sidecar_does_not_turn_a_no_into_a_yes(has_seen_it):
     assert "no sidecar reports from there" in cluster.run(30).advice("n1", "n2").reasons[0]
 
 
-@pytest.mark.parametrize("stopped", [set(), {"n3"}])
-def test_beside_a_sidecar_of_the_last_release_the_yes_names_its_assumption(stopped):
+def test_beside_a_sidecar_without_proofs_the_yes_names_its_assumption_until_that_sidecar_dies():
     cluster = serving()
     cluster.rewrite = lambda report: (
         replace(report, assessment=replace(report.assessment, proofs=None))
         if report.reporter == "n3"
         else report
     )
-    cluster.run(1).stopped = stopped
     advice = cluster.run(10).advice("n1", "n2")
     assert advice.evidence.startswith("n1 has stored and applied")
     assert advice.unchecked == "This assumes that n3 can store and apply writes, and serve clients."
+    cluster.stopped = {"n3"}
+    assert "no sidecar reports from there" in cluster.run(10).advice("n1", "n2").reasons[0]
 
 
 def test_a_voter_that_has_hung_does_not_count_until_its_page_has_ended():

@@ -120,9 +120,9 @@ def test_an_outage_that_the_probes_date_back_takes_back_that_writes_worked():
 def test_only_the_blocked_time_since_the_sidecar_woke_counts():
     entries = Entries()
     entries.now = entries.woke_at = 100
-    assert entries.play(5, interrupted_since=50).record.blocked_seconds == 5
+    assert entries.play(5, is_on=True, interrupted_since=50).record.blocked_seconds == 5
     assert entries.record.is_measuring
-    assert not entries.play(1).record.is_measuring
+    assert not entries.play(1, is_on=True).record.is_measuring
 
 
 @pytest.mark.parametrize(("since", "periods"), [(16, [(16, 20, False)]), (17, [])])

@@ -14,6 +14,7 @@ def test_only_the_signs_that_need_more_evidence_have_no_row():
         Sign.DISK_WAS_FULL,
         Sign.SNAPSHOTS_DELETED,
         Sign.NO_ROOM_FOR_SNAPSHOT,
+        Sign.VOLUME_MISSING,
         Sign.TOKEN_REFUSED,
         Sign.NAME_SERVER_FAILS,
         Sign.GOSSIP_PORT_BLOCKED,

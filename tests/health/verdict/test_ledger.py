@@ -150,8 +150,8 @@ def test_a_failing_seal_forbids_restarts_even_after_its_sidecar_has_stopped(disa
 
 
 def test_with_auto_unseal_a_restart_needs_the_report_of_the_leaders_sidecar():
-    sidecars = Sidecars().without_proofs()
-    sidecars["n2"].sidecar, sidecars.stopped = SidecarStatus(auto_unseal=True), {"n1"}
+    sidecars = Sidecars().never_heard(stopped={"n1"})
+    sidecars["n2"].sidecar = SidecarStatus(auto_unseal=True)
     assert "auto-unseal" in sidecars.run(8).advice("n2", "n3").reasons[0]
     assert sidecars.advice("n3", "n2").safe
 

@@ -285,8 +285,7 @@ def test_the_leader_is_not_restarted_while_a_firewall_separates_its_followers(re
 
 
 def test_a_restart_needs_the_report_of_a_voter_that_remains():
-    sidecars = Sidecars().without_proofs()
-    sidecars.deaf = {(node, other) for node in ALL for other in ALL}
+    sidecars = Sidecars().never_heard(deaf={(node, other) for node in ALL for other in ALL})
     assert "no report" in sidecars.run(10).advice("n1", "n1").reasons[0]
     assert sidecars.advice("n2", "n1").safe
 
@@ -563,8 +562,7 @@ def test_a_sidecar_that_has_just_started_releases_no_member():
 
 
 def test_a_sidecar_that_was_paused_vouches_for_no_voter():
-    sidecars = Sidecars().without_proofs()
-    sidecars.stopped = {"n3"}
+    sidecars = Sidecars().never_heard(stopped={"n3"})
     sidecars.run(5).evidence["n1"] = [SidecarPaused()]
     assert not sidecars.run(1).advice("n2", "n2").safe
     sidecars.evidence["n1"] = []

@@ -226,7 +226,7 @@ def test_rolling_restarts_are_no_crashes():
     story = healthy(own=status())
     for _ in range(5):
         for peer in ("n3", "n1", "n2"):
-            story.take(reaches("n2" if peer == "n3" else "n3", "n1", "n2", "n3"))
+            story.take(*(reaches(reporter, "n1", "n2", "n3") for reporter in ("n2", "n3")))
             assert advice(story, peer).safe
             restart(story, peer)
             assert "quorum_at_risk" not in story.names()

@@ -371,6 +371,7 @@ def test_a_member_catches_up_also_while_the_log_of_the_leader_is_unknown(story):
     story.run(90.0, *own, refused("n3"))
     story.run(100.0, *own, *N3_WORKS)
     assert not story.health.log.returning
+    story.take(report("n2"))
     assert "can't see the log" in advice(story, "n1").reasons[0]
 
 
