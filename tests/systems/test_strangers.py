@@ -20,6 +20,7 @@ from lab.releases import LAST_RELEASE
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts, require_hosts
 from lab.servers.variants import EXAMPLE
 from lab.waiting import PATIENCE, require
+from raft_exporter.health.alerts.status import REMOVED
 from tests.exam.half_working import hosts_file
 
 OPEN = ("/metrics", "/sd", "/-/healthy", "/-/ready", "/page/runbook.html")
@@ -135,7 +136,7 @@ def a_member_with_a_name_is_no_stranger(story):
 
 def a_removed_member_learns_of_its_removal(story):
     def knows():
-        return "node_removed" in str(story.sidecar(story.other).view()["health"])
+        return REMOVED in str(story.sidecar(story.other).view()["health"])  # only the reports show that
 
     story.leader.forget(story.other)
     require("the leader's sidecar drops it", lambda: len(story.sidecar(story.leader).view()["members"]) == 2)
