@@ -131,8 +131,8 @@ class Site:
         section = OPERATIONS.partition("\n## Overrides")[2].partition("\n#")[0]
         set_, list_, clear = re.findall(r"(?m)^\$ (.+)", section)
         first, second, third = self.hosts
-        nobody = "cd /; setpriv --reuid 65534 --regid 65534 --clear-groups"
-        for refused in (f"{nobody} {set_}", set_.replace(" n2 ", " n9 ")):
+        unprivileged = "cd /; setpriv --reuid 65534 --regid 65534 --clear-groups"
+        for refused in (f"{unprivileged} {set_}", set_.replace(" n2 ", " n9 ")):
             assert first.sh(refused).returncode
             assert "disk swap" not in first.run(list_)
         names = ", ".join(rf"{each.name}\S*" for each in self.hosts)

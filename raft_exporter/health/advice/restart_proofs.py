@@ -77,9 +77,7 @@ def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
         about = TemplateContext.of(
             asked.state.members, asked.state.name_of, asked.health.sidecar, asked.without_volume
         )
-        reason = about.text(
-            f"{VOLUME_MISSING.summary} Repair that first: raft-exporter health shows how. {ACCEPT_VOLUME}"
-        )
+        reason = about.text(f"{VOLUME_MISSING.summary} {_REPAIR_FIRST} {ACCEPT_VOLUME}")
         yield for_system(reason, asked.health.sidecar.instance)
 
 
