@@ -123,7 +123,7 @@ class _Restart(RestartQuestion):
             unchecked="" if reasons else self._assumptions(),
             evidence="" if reasons else self._evidence(),
             needs_write=bool(reasons) and self._needs_proofs() and needs_write(self),
-            repair=self.is_repair or self.lacks_volume,
+            repair=self.is_any_repair,
             only_lacks_volume=self.lacks_volume and not self.is_repair,
         )
 

@@ -58,7 +58,7 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
 
     The sign counts at once, before its ticket is due. The ticket still counts if that sidecar has stopped.
     """
-    if asked.is_repair or asked.lacks_volume:
+    if asked.is_any_repair:
         return
     received = asked.verdict.vote.recent.get(asked.peer)
     signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
@@ -73,7 +73,7 @@ def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no member has returned without its data volume. The same could happen to this server."""
     member = asked.state.members[asked.peer]
     is_failed_non_voter = not member.is_voter and member.detected.state is not State.ONLINE
-    if asked.without_volume and not (asked.is_repair or asked.lacks_volume or is_failed_non_voter):
+    if asked.without_volume and not (asked.is_any_repair or is_failed_non_voter):
         about = TemplateContext.of(
             asked.state.members, asked.state.name_of, asked.health.sidecar, asked.without_volume
         )

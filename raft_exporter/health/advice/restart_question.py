@@ -65,6 +65,11 @@ class RestartQuestion:
         """
         return self.peer in self.without_volume
 
+    @property
+    def is_any_repair(self) -> bool:
+        """Whether the restart is meant to repair ``peer``, or to give it its data volume back."""
+        return self.is_repair or self.lacks_volume
+
     @cached_property
     def without_volume(self) -> set[str]:
         """The members that do not use their data volume, unless their sidecars have that check turned off.

@@ -47,8 +47,7 @@ def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
     doubts = _doubts(asked)
     counting = [other for other in asked.others if other not in doubts]
     expected = max(quorum.voters, state.roster.size)
-    is_repair = asked.is_repair or asked.lacks_volume
-    needed = quorum.quorum if is_repair else max(quorum.quorum, expected - 1)
+    needed = quorum.quorum if asked.is_any_repair else max(quorum.quorum, expected - 1)
     if len(counting) >= needed:
         yield from _missing_evidence(asked, counting, needed, quorum.quorum)
     elif state.node.id in asked.health.findings.links.diagnosis.outgoing:
