@@ -39,7 +39,7 @@ notice a change. The rules:
 * A restart that is called safe keeps the quorum, and no two maintenances may begin at the same time. With
   reports turned off, a yes may assume the links between the other voters, if it states that.
 * No yes needs a voter that has failed to return from a restart, or that could not store or apply an entry for
-  16 s. Five voters keep one in reserve. The repair of a faulty server is exempt.
+  16 s. It needs all other voters. The repair of a faulty server is exempt.
 * If writes fail for 30 s, or the next failure would stop them for a minute without a maintenance, a page
   follows within 30 s. It fires without a gap until that is over, and no sidecar reports ``ok``. If a voter
   restarts in that minute and its main loop stays silent, the time to catch up replaces the minute.

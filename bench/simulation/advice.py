@@ -66,10 +66,10 @@ def wrong_advice(world: World, history: Answers) -> Iterator[Violation]:
 def _broken_promises(world: World, history: Answers) -> Iterator[Violation]:
     """Yield each yes that needs a voter that can't store or apply, or that has failed to return.
 
-    Five voters need one in reserve. A repair needs no proofs, but its server must really have a fault.
+    It needs all other voters. A repair needs no proofs, but its server must really have a fault.
     """
     script = world.script
-    needed = script.majority + (len(script.nodes) >= 5)
+    needed = max(script.majority, len(script.nodes) - 1)
     hidden = {node: world.disk_hung[node].joined(world.not_applying[node]) for node in script.nodes}
     knowable = {node: Spans((start + PROOF_LASTS, end) for start, end in of) for node, of in hidden.items()}
 
