@@ -18,7 +18,7 @@ from raft_exporter.runtime.text import one_line, shown
 from raft_exporter.runtime.unix_socket import LOCAL_URL, local_url
 from raft_exporter.views.cluster_view import MemberView
 from raft_exporter.views.member_lookup import find_members
-from raft_exporter.web.client import Credentials, FailoverClient, SidecarClient
+from raft_exporter.web.client import Credentials, FailoverClient, LocalClient, SidecarClient
 
 USER: Final = "RAFT_EXPORTER_USER"
 PASSWORD: Final = "RAFT_EXPORTER_PASSWORD"  # noqa: S105 - the name of the variable
@@ -89,7 +89,7 @@ class SidecarChoice:
         if first and self.candidates:
             client = self.candidates[self.system_of(member)]
         else:
-            client = self._connect(self.url or (first.url if first else local_url()))
+            client = self._connect(self.url or (first.url if first else None))
         if len(self._on_host) > 1 and is_on_host(client.url):
             self._name_the_others(client.url)
         return client
@@ -128,11 +128,18 @@ class SidecarChoice:
             return self._by_system()
         return self.candidates or {"": self._default}
 
-    def _connect(self, url: str) -> SidecarClient:
-        """Return the client for a URL. Within a cluster of this host, it uses the local sidecar's files."""
+    def _connect(self, url: str | None) -> SidecarClient:
+        """Return the client for a URL, or for the default socket or port.
+
+        Within a cluster of this host, it uses the local sidecar's files.
+        """
         given = self._credentials, self.tls
-        client = self._of_member(url) or SidecarClient(url, *given, warn=_warn)
-        if own := next((each for each in self._all if each.is_at(url)), None):
+        client: SidecarClient
+        if url is None:
+            client = LocalClient(local_url(), *given, warn=_warn)
+        else:
+            client = self._of_member(url) or SidecarClient(url, *given, warn=_warn)
+        if own := next((each for each in self._all if each.is_at(client.url)), None):
             client.for_others = own.for_others(*given)
         return client
 
@@ -170,7 +177,7 @@ class SidecarChoice:
         if self._on_host or len(self._all) > 1:
             clients = self._by_system()
         else:
-            only = self._connect(local_url())
+            only = self._connect(None)
             clients = {only.cluster().node.system or "unknown": only}
         if system not in clients:
             systems = one_line(", ".join(clients))

@@ -151,7 +151,10 @@ class SidecarClient:
         tls: TlsConfig = _NO_TLS,
         warn: Callable[[str], None] = lambda _: None,
     ) -> None:
-        self.url = url.rstrip("/")
+        self._session = requests.Session()
+        self._session.trust_env = False  # ignore proxies and .netrc
+        self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"
+        self._send_to(url)
         self.label = unix_socket.sidecar_at(self.url)
         """How an error names this sidecar."""
         self.system = ""
@@ -159,13 +162,6 @@ class SidecarClient:
 
         Empty unless the command has looked up the host's sidecars by system.
         """
-        self._session = requests.Session()
-        self._session.trust_env = False  # ignore proxies and .netrc
-        self._session.headers["User-Agent"] = f"raft-exporter/{__version__}"
-        self._base = self.url
-        if url.startswith("unix:"):
-            self._base = "http://localhost"
-            self._session.mount(self._base, _SocketAdapter(url.removeprefix("unix:")))
         self._session.mount("https://", TlsAdapter(self.url, tls))
         self.for_others = credentials, tls
         """The credentials and the TLS settings with which :meth:`sidecars` connects."""
@@ -174,6 +170,13 @@ class SidecarClient:
         self._credentials = replace(credentials, token=None) if self._is_exposed else credentials
         self._authorization = None if self._is_exposed else credentials.authorization()
         """The ``Authorization`` header of the next request."""
+
+    def _send_to(self, url: str) -> None:
+        self.url: str = url.rstrip("/")
+        self._base = self.url
+        if url.startswith("unix:"):
+            self._base = "http://localhost"
+            self._session.mount(self._base, _SocketAdapter(url.removeprefix("unix:")))
 
     def change_refusal(self) -> ClientError | None:
         """Return the error with which each change fails before it is sent. None if changes are sent."""
@@ -412,6 +415,18 @@ class SidecarClient:
             )
         refused = method != "GET" and status in {401, 403} and self.url == unix_socket.LOCAL_URL
         return hint + _SOCKET_HINT if refused and isinstance(unix_socket.fault(), PermissionError) else hint
+
+
+class LocalClient(SidecarClient):
+    """Sends requests to the default port of this host, and to the default socket as soon as that opens.
+
+    After a reboot, a command that waits can start before the sidecar, and needs the socket for its changes.
+    """
+
+    def _fetch(self, method: str, path: str, **request: Any) -> bytes:
+        if self.url == unix_socket.LOCAL_URL:
+            self._send_to(unix_socket.local_url())
+        return super()._fetch(method, path, **request)
 
 
 class FailoverClient(SidecarClient):

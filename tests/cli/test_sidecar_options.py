@@ -9,6 +9,8 @@ import pytest
 import requests
 import trustme
 
+from raft_exporter.cli.sidecar_options import SidecarChoice
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.web.client import Credentials
@@ -156,6 +158,17 @@ def test_commands_use_the_unix_socket_by_default(tmp_path, monkeypatch):
     unix_socket.bind(stale).close()
     error = failure("doctor", "--url", f"unix:{stale}")
     assert error == f"raft-exporter: can't query the sidecar at unix:{stale}: {REFUSED}"
+
+
+def test_a_command_that_started_before_the_sidecar_turns_to_its_socket(tmp_path, monkeypatch):
+    path = str(tmp_path / "sidecar.sock")
+    monkeypatch.setattr(unix_socket, "SOCKET", path)
+    by_default, by_port = (
+        SidecarChoice(url, None, TlsConfig()).one() for url in (None, unix_socket.LOCAL_URL)
+    )
+    with FakeSidecar(socket=path):
+        assert by_default.cluster().members
+    assert (by_default.url, by_port.url) == (f"unix:{path}", unix_socket.LOCAL_URL)
 
 
 def test_a_rejected_change_names_the_unix_socket(tmp_path, monkeypatch, requests_mock):
