@@ -143,8 +143,11 @@ class Sidecar:
         self._others = OtherSidecars(
             self.state, self._take, self.overrides.take, lambda: self._access.token, self._lookups
         )
+        self._access.pass_digest = self._others.pass_digest
         if refuses_strangers:
-            self._access.members = MemberHosts(lambda: hosts_of(self.state, self._others.urls()))
+            self._access.members = MemberHosts(
+                lambda: hosts_of(self.state, self._others.urls()), self._others.is_members_pass
+            )
         self._introductions = Introductions()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._node = NodeSources(

@@ -24,6 +24,7 @@ from raft_exporter.config.web_file import WebSettings, san
 from raft_exporter.runtime.errors import StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, place, secret_lines
+from raft_exporter.sources.sidecars.passes import DIGEST_HEADER, PASS_HEADER
 from raft_exporter.sources.sidecars.proof import (
     HEADER,
     MIN_SECRET,
@@ -61,6 +62,8 @@ _MAX_TOKEN: Final = 4096
 _EXPECTED_TOKEN: Final = "expected this sidecar's bearer token"  # noqa: S105 - a message
 _SIGNED_REQUEST: Final = web.RequestKey("signed_request", VerifiedRequest)
 """The key under which a request keeps its verified signature, so that the response can be signed too."""
+_PASS_DIGEST: Final = web.RequestKey("pass_digest", str)
+"""The key under which a request for a report keeps the digest that its response must show."""
 
 
 class StrangerError(web.HTTPForbidden):
@@ -120,6 +123,8 @@ class Access:
         self.rights = Rights(with_token=False)
         self.members: MemberHosts | None = None
         """The other hosts that may read everything without credentials. None stands for all hosts."""
+        self.pass_digest = ""
+        """The digest of this sidecar's pass, by which the other sidecars recognize its requests."""
 
     def take(
         self,
@@ -154,6 +159,7 @@ class Access:
             self._check_certificate(request)
             route = _route_of(request)
             if route == REPORT:
+                request[_PASS_DIGEST] = self.pass_digest
                 self._check_sidecar(request)
             is_exempt = route in public or (route == REPORT and self._secrets is not None)
             if self.settings.users:
@@ -234,13 +240,14 @@ class Access:
         own, port, *_ = request.get_extra_info("sockname", ("", 0))
         if (address := parse_ip(request.remote or "")) is not None:
             is_local = address.is_loopback or address == parse_ip(own)
-            if is_local or _SIGNED_REQUEST in request or await members.include(address):
+            has_pass = members.is_members_pass(request.headers.get(PASS_HEADER, ""))
+            if is_local or has_pass or _SIGNED_REQUEST in request or await members.include(address):
                 if route == REPORT:
                     members.add_sidecar(address)
                 return
-        # Without a shared secret, nothing tells a stranger from a member's sidecar at an unknown address. So
-        # a report is refused only while no such sidecar can exist. Otherwise, the monitoring would break.
-        if route != REPORT or members.are_all_asking():
+        # The report of a server that knows no other member is how the others find out that it is sealed, has
+        # lost its data, or has formed its own cluster. It names no other server.
+        if route != REPORT or not members.is_empty():
             self._rejected("no_credentials")
             raise StrangerError(port)
 
@@ -288,8 +295,10 @@ def came_through_socket(request: web.Request) -> bool:
 
 @web.middleware
 async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResponse:
-    """Sign the response with the sidecars' shared secret if the request was signed. That includes errors."""
+    """Add the digest of the pass to a report, and sign it if the request was signed. That includes errors."""
     response = await handler(request)
+    if digest := request.get(_PASS_DIGEST):
+        response.headers[DIGEST_HEADER] = digest
     signed = request.get(_SIGNED_REQUEST)
     if signed is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):
         response.headers[HEADER] = signed.proof(response.status, response.body)

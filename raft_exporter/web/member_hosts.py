@@ -20,8 +20,6 @@ from raft_exporter.runtime.tasks import start_once
 
 type Address = IPv4Address | IPv6Address
 
-SILENT_AFTER: Final = 10.0
-"""Seconds without a request for a report, after which a member's sidecar may be using another address."""
 FORGOTTEN_AFTER: Final = 600.0
 """Seconds without a request for a report, after which the address of a sidecar is a stranger's again."""
 LOOKUP_AGE: Final = 30.0
@@ -57,15 +55,17 @@ class MemberHosts:
 
     An address is also a member's while a known sidecar keeps asking for reports from it. So a member that the
     cluster has removed still learns that from the reports, and a host with several addresses is recognized by
-    its signed requests.
+    its signed requests, or by a pass that ``is_members_pass`` accepts.
     """
 
     def __init__(
         self,
         hosts: Callable[[], Mapping[str, Collection[str]]],
+        is_members_pass: Callable[[str], bool],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._hosts = hosts
+        self.is_members_pass = is_members_pass
         self._clock = clock
         self._asked_at: dict[Address, float] = {}
         """When a known sidecar last asked for a report from each address."""
@@ -87,22 +87,12 @@ class MemberHosts:
     def add_sidecar(self, address: Address) -> None:
         """Record that a member's sidecar has asked for a report from this address."""
         if address not in self._asked_at:
-            self._asked_at = {
-                each: at for each, at in self._asked_at.items() if self._has_asked(each, FORGOTTEN_AFTER)
-            }
+            self._asked_at = {each: at for each, at in self._asked_at.items() if self._has_asked(each)}
         self._asked_at[address] = self._clock()
 
-    def are_all_asking(self) -> bool:
-        """Return whether the members are known, and each one asks for reports from an address of its own.
-
-        Otherwise, a request from an unknown address may be a member's: its host has several addresses, it is
-        behind NAT, or it has replaced a member without this node's knowledge.
-        """
-        members = self._hosts().values()
-        return bool(members) and all(
-            any(self._has_asked(address, SILENT_AFTER) for address in self._addresses(hosts))
-            for hosts in members
-        )
+    def is_empty(self) -> bool:
+        """Return whether no other member is known."""
+        return not self._hosts()
 
     def close(self) -> None:
         """Cancel the running lookups."""
@@ -110,12 +100,12 @@ class MemberHosts:
             lookup.cancel()
 
     def _is_known(self, address: Address) -> bool:
-        return self._has_asked(address, FORGOTTEN_AFTER) or any(
+        return self._has_asked(address) or any(
             address in self._addresses(hosts) for hosts in self._hosts().values()
         )
 
-    def _has_asked(self, address: Address, seconds: float) -> bool:
-        return self._clock() - self._asked_at.get(address, NEVER) < seconds
+    def _has_asked(self, address: Address) -> bool:
+        return self._clock() - self._asked_at.get(address, NEVER) < FORGOTTEN_AFTER
 
     def _addresses(self, hosts: Collection[str]) -> set[Address]:
         found = (each for host in hosts for each in self._resolved.get(host) or [parse_ip(host)])

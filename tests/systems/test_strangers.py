@@ -19,7 +19,7 @@ from lab.programs import ENDS_WITH_PARENT
 from lab.releases import LAST_RELEASE
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts, require_hosts
 from lab.servers.variants import EXAMPLE
-from lab.waiting import PATIENCE, require
+from lab.waiting import PATIENCE, require, within
 from raft_exporter.health.alerts.status import REMOVED
 from tests.exam.half_working import hosts_file
 
@@ -62,12 +62,13 @@ class Story:
         self.cluster.sidecars[server.id] = sidecar.with_program(program)
         self.sidecar(server).start()
 
-    def until_all_report(self):
-        def hears_all(server):
-            view = self.sidecar(server).view() or {"reporters": ()}
-            return sum(each["credible"] for each in view["reporters"]) == len(self.cluster.servers)
+    def reporters(self, server):
+        view = self.sidecar(server).view() or {"reporters": ()}
+        return sum(each["credible"] for each in view["reporters"])
 
-        require("each sidecar has all reports", lambda: all(map(hears_all, self.cluster.servers)))
+    def until_all_report(self):
+        servers = self.cluster.servers
+        require("each sidecar has all reports", lambda: set(map(self.reporters, servers)) == {len(servers)})
 
     def until_report_is_refused(self, server):
         require("a stranger gets no report", lambda: self.status(server, "/api/v1/report") == 403)
@@ -106,16 +107,27 @@ def a_stranger_gets_only_what_prometheus_needs(story):
     story.expect_whole_bundle(story.follower)
 
 
-def the_last_release_with_two_addresses_gets_its_reports(story):
-    source = extract(LAST_RELEASE, story.cluster.home / "released")
-    with story.second_address(story.follower):
-        story.restart(
-            story.follower, ("env", f"PYTHONPATH={source}", sys.executable, "-P", "-m", "raft_exporter")
-        )
-        story.until_all_report()
-        assert story.status(story.leader, "/api/v1/cluster") == 403
+def a_stranger_gets_no_report_while_a_sidecar_is_down(story):
+    story.sidecar(story.follower).stop()
+    require("its report is missed", lambda: story.reporters(story.leader) == 2)
+    assert within(15.0, lambda: story.status(story.leader, "/api/v1/report") != 403) is None
     story.restart(story.follower)
     story.until_all_report()
+
+
+def a_host_with_two_addresses_gets_reports_after_its_upgrade(story):
+    source = extract(LAST_RELEASE, story.cluster.home / "released")
+    released = ("env", f"PYTHONPATH={source}", sys.executable, "-P", "-m", "raft_exporter")
+    story.restart(story.follower, released)
+    story.until_all_report()
+    with story.second_address(story.follower):
+        story.restart(story.follower, released)
+        require("the others hear it", lambda: story.reporters(story.leader) == 3)
+        require("it hears only itself", lambda: story.reporters(story.follower) == 1)
+        story.restart(story.follower)
+        story.until_all_report()
+        story.expect_whole_bundle(story.follower)
+        assert story.status(story.leader, "/api/v1/report") == 403
 
 
 def a_member_with_a_name_is_no_stranger(story):
@@ -170,7 +182,8 @@ if __name__ == "__main__":
         told = Story(secured)
         for chapter in (
             a_stranger_gets_only_what_prometheus_needs,
-            the_last_release_with_two_addresses_gets_its_reports,
+            a_stranger_gets_no_report_while_a_sidecar_is_down,
+            a_host_with_two_addresses_gets_reports_after_its_upgrade,
             a_secret_identifies_a_host_with_two_addresses,
             a_member_with_a_name_is_no_stranger,
             a_removed_member_learns_of_its_removal,

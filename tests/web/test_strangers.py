@@ -15,11 +15,12 @@ from raft_exporter.cli.host_setup.sidecar_config import configuration_text
 from raft_exporter.config.web_file import WebSettings
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.secret import Secret
+from raft_exporter.sources.sidecars.passes import PASS_HEADER
 from raft_exporter.sources.sidecars.proof import OutgoingRequest
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web.access import REPORT
 from raft_exporter.web.client import SidecarClient
-from raft_exporter.web.member_hosts import FORGOTTEN_AFTER, LOOKUP_AGE, SILENT_AFTER, MemberHosts
+from raft_exporter.web.member_hosts import FORGOTTEN_AFTER, LOOKUP_AGE, MemberHosts
 from raft_exporter.web.runbook import RUNBOOK_PATHS
 from tests.web.fake_sidecar import FakeSidecar
 
@@ -36,7 +37,7 @@ class Port:
         self.sidecar = FakeSidecar()
         self.access = self.sidecar.access
         self.access.take(TOKEN, None)
-        self.access.members = MemberHosts(lambda: self.hosts, lambda: self.now)
+        self.access.members = MemberHosts(lambda: self.hosts, "of-n3".__eq__, lambda: self.now)
         self._app = self.sidecar.app()
 
     async def look_up(self, name, *_, **__):
@@ -148,14 +149,18 @@ async def test_a_removed_member_gets_reports_for_as_long_as_it_keeps_asking(port
     assert [await port.ask(each, REPORT) for each in (N2, N3)] == [200, 403]
 
 
-async def test_reports_go_to_any_address_while_a_member_does_not_ask_from_its_own(port):
+async def test_a_stranger_gets_no_report_while_the_other_sidecars_are_down(port):
+    assert await port.ask(STRANGER, REPORT) == 403
     await port.all_report()
-    assert await port.ask("10.1.0.3", REPORT) == 403
-    port.now += SILENT_AFTER
-    await port.ask(N2, REPORT)
-    assert [await port.ask("10.1.0.3", path) for path in (REPORT, CLUSTER)] == [200, 403]
-    await port.all_report()
-    assert await port.ask("10.1.0.3", REPORT) == 403
+    port.now += FORGOTTEN_AFTER
+    assert await port.ask(STRANGER, REPORT) == 403
+
+
+async def test_a_pass_identifies_another_address_of_a_member(port):
+    assert await port.ask("10.1.0.3", REPORT, {PASS_HEADER: "made up"}) == 403
+    assert await port.ask("10.1.0.3") == 403
+    assert await port.ask("10.1.0.3", REPORT, {PASS_HEADER: "of-n3"}) == 200
+    assert [await port.ask(each) for each in ("10.1.0.3", STRANGER)] == [200, 403]
 
 
 async def test_a_sidecar_that_knows_no_member_can_be_told_its_own(port):
@@ -176,7 +181,7 @@ async def test_a_signed_request_identifies_another_address_of_a_member(port, sec
 def test_a_command_of_a_stranger_shows_the_refusal_but_setup_finds_the_members(monkeypatch):
     monkeypatch.setattr(web.BaseRequest, "remote", STRANGER)
     sidecar = FakeSidecar()
-    sidecar.access.members = MemberHosts(dict)
+    sidecar.access.members = MemberHosts(dict, lambda _: False)
     sidecar.groups = [TargetGroup((f"{N2}:19641",), {"__meta_raft_peer": "n2", "__meta_raft_address": "b:1"})]
     with sidecar:
         client = SidecarClient(sidecar.url)

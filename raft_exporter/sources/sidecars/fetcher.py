@@ -32,6 +32,7 @@ from raft_exporter.sources.sidecars import introductions
 from raft_exporter.sources.sidecars.addresses import SidecarPlace
 from raft_exporter.sources.sidecars.fetch_loop import FetchLoop, FetchTiming
 from raft_exporter.sources.sidecars.other_scheme import OtherScheme
+from raft_exporter.sources.sidecars.passes import DIGEST_HEADER, PASS_HEADER
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
 from raft_exporter.sources.sidecars.refusals import NoReportError, no_report
 from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
@@ -58,6 +59,7 @@ class Callbacks(Struct, frozen=True):
     - ``clock`` takes the number of seconds by which the other sidecar's clock is ahead.
     - ``token`` returns the operators' token, which authenticates overrides.
     - ``introduction`` returns the ``Raft-Member`` header for a sidecar that does not know its node.
+    - ``own_pass`` is this sidecar's pass.
     """
 
     evidence: Callable[[ProbeResult | Report | OtherReport], None]
@@ -66,6 +68,7 @@ class Callbacks(Struct, frozen=True):
     clock: Callable[[float], None]
     token: Callable[[], Secret | None] = lambda: None
     introduction: Callable[[], str] = str
+    own_pass: str = ""
 
 
 class ReportFetcher(FetchLoop):
@@ -96,6 +99,8 @@ class ReportFetcher(FetchLoop):
         """Whether the other sidecar's last answer was that it does not know its node's id."""
         self.hint = ""
         """How to fix the last failed request for a report. Empty without a failure, or if that is unknown."""
+        self.pass_digest: str | None = None
+        """The digest of the other sidecar's pass, from its last response."""
         self._scheme = OtherScheme(place.url)
         self._wall = wall
         self._is_host_known = False
@@ -156,6 +161,7 @@ class ReportFetcher(FetchLoop):
             ssl=self._context(),
             server_hostname=self._trust.tls.server_name,
         ) as response:
+            self.pass_digest = response.headers.get(DIGEST_HEADER)
             if response.status != 200:
                 reason = _STATUSES.get(response.status, "status")
                 node = UNKNOWN_NODE
@@ -180,6 +186,7 @@ class ReportFetcher(FetchLoop):
     def _headers(self, signed: OutgoingRequest | None) -> dict[str, str]:
         optional = {
             "Authorization": signed.authorization if signed else "",
+            PASS_HEADER: self._callbacks.own_pass,
             introductions.HEADER: self._callbacks.introduction() if self._lacks_id else "",
         }
         return _HEADERS | {name: value for name, value in optional.items() if value}

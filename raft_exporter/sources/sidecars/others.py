@@ -25,6 +25,7 @@ from raft_exporter.sources.sidecars.addresses import SidecarPlace, sidecar_place
 from raft_exporter.sources.sidecars.fetch_loop import FetchTiming
 from raft_exporter.sources.sidecars.fetcher import Callbacks, ReportFetcher
 from raft_exporter.sources.sidecars.introductions import header_for
+from raft_exporter.sources.sidecars.passes import digest_of, new_pass
 from raft_exporter.sources.sidecars.proof import Secrets, exchange_token
 from raft_exporter.sources.sidecars.refusals import REJECTIONS
 from raft_exporter.sources.sidecars.report import Message, encode
@@ -73,6 +74,9 @@ class OtherSidecars:
     ) -> None:
         self.trust = ReportTrust()
         """The credentials in use."""
+        self._pass = new_pass()
+        self.pass_digest = digest_of(self._pass)
+        """What this sidecar's answers show of its pass."""
         self._config = ReportsConfig()
         self._state = state
         self._take = take
@@ -142,6 +146,10 @@ class OtherSidecars:
         """Return the secrets that a request for a report must prove, or None if it needs no proof."""
         return None if self.trust.secrets is None else self.trust.secrets.get()
 
+    def is_members_pass(self, shown: str) -> bool:
+        """Return whether a pass is that of a member's sidecar."""
+        return digest_of(shown) in {fetcher.pass_digest for fetcher in self._fetchers.workers()}
+
     def urls(self) -> Mapping[str, str]:
         """Return the base URL of each known sidecar, including this one."""
         return {peer: place.url for peer, place in self._places().items()}
@@ -187,6 +195,7 @@ class OtherSidecars:
                 rejected=self._rejected,
                 token=self._token,
                 introduction=lambda: header_for(self._state, peer, self._updated_at),
+                own_pass=self._pass,
                 clock=partial(self.clocks.__setitem__, peer),
             ),
             trust=target.trust,

@@ -5,6 +5,7 @@ import time
 from collections import Counter
 
 import pytest
+from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Report, Server
@@ -29,6 +30,7 @@ from tests.serving import serving
 from tests.sources.fakes import always, http
 from tests.sources.sidecars.signed_answers import proved, to_question
 from tests.waiting import until
+from tests.web.fake_sidecar import FakeSidecar
 
 OVERRIDE = Override(1e9, "n2", "offline", 2e9, "eve", "disk swap", "n2")
 SECRET = "a-secret-of-the-cluster"
@@ -116,6 +118,19 @@ async def test_a_report_has_overrides_only_if_the_token_is_hard_to_guess(n1, len
     n1.token = Secret("x" * length)
     report = json.loads(n1.peers.report(n1.table.report(0.0), [OVERRIDE]) or b"")
     assert (bool(report["overrides"]), bool(report["overrides_proof"])) == (shared, shared)
+
+
+async def test_the_pass_of_a_member_is_learned_from_its_refusal_and_its_digest_is_no_pass(n1):
+    n2 = PeersOfN1().peers
+    sidecar = FakeSidecar()
+    sidecar.access.pass_digest = n2.pass_digest
+    sidecar.access.take(None, None, lambda: [Secret(SECRET)])
+    assert not any(map(n1.peers.is_members_pass, ("", n2._pass)))
+    async with TestServer(sidecar.app()) as server:
+        n1.apply(reports_at(n2=server.port))
+        await until(lambda: n1.table.inputs.rejected["report", "unauthorized"])
+    shown = (n2._pass, n2.pass_digest, n1.peers._pass, "", "\udcff")
+    assert [*map(n1.peers.is_members_pass, shown)] == [True, False, False, False, False]
 
 
 async def test_a_configuration_change_only_reconnects_sidecars_with_a_new_url(n1):
