@@ -1,7 +1,7 @@
 """The sidecar process: creates all parts, connects them, and starts and stops them.
 
-The sources pass their evidence to the cluster state. A loop runs the failure detector on that state, and then
-the health checks. The HTTP server, the direct alerts and the database read the results. ``cli/run.py``
+The sources pass their evidence to ``conclusions.py``. A loop lets it run the failure detector, and then the
+health checks. The HTTP server, the direct alerts and the database read the results. ``cli/run.py``
 creates the one :class:`Sidecar` of a process.
 """
 
@@ -18,12 +18,12 @@ from typing import Any, Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server, SidecarPaused, Sign, Suffrage
+from raft_exporter.cluster.evidence import Evidence, Server, SidecarPaused, Suffrage
 from raft_exporter.cluster.override import Override
-from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.cluster.thresholds import Thresholds
+from raft_exporter.conclusions import Conclusions
 from raft_exporter.config import Config, web_file
 from raft_exporter.config.named_files import unreadable_files
 from raft_exporter.config.protection import check_kept
@@ -34,8 +34,6 @@ from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.checks.node import is_emptied
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.sidecar_status import SEALED_FAILURES, SidecarStatus
-from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems.earlier_starts import EarlierStarts
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event, setup
 from raft_exporter.runtime.observed_clock import ObservedClock
@@ -52,15 +50,13 @@ from raft_exporter.sources.probe.source import ProbeSource
 from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.introductions import Introductions
 from raft_exporter.sources.sidecars.others import OtherSidecars
+from raft_exporter.sources.sidecars.proof import exchange_token
 from raft_exporter.sources.sidecars.trust import ReportTrust
-from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID, UnnamedNode
 from raft_exporter.sources.volume import VolumeWatch
-from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.event_recorder import EventRecorder
-from raft_exporter.storage.events import EntryKind, EventLog, LastRun
-from raft_exporter.storage.evidence_log import EvidenceLog
-from raft_exporter.storage.overrides import OverrideService
+from raft_exporter.storage.events import EventLog
+from raft_exporter.storage.evidence_log import Circumstances, EvidenceLog
 from raft_exporter.storage.store import MAX_EVENTS, Store
 from raft_exporter.views.api_responses import Checkup, TroubledServer
 from raft_exporter.views.cluster_view import ClusterView, cluster_view
@@ -87,9 +83,6 @@ _log = logging.getLogger(__name__)
 
 _HTTP: Final = "http"
 """The ``source`` label of rejected HTTP requests in ``raft_exporter_rejected_total``."""
-
-_FOREIGN: Final = "the stored state belongs to another node"
-_OTHER_NAME: Final = "the database has another cluster name, ignoring its members and its record of the data"
 
 _PATIENCE: Final = 10.0
 """Seconds after which the sidecar reports itself as ready, even if it has received no evidence.
@@ -128,16 +121,14 @@ class Sidecar:
         self._lag = 0.0
         """The seconds by which the last run of the failure detector was late."""
         self.state = ClusterState(thresholds, _static_members(config), now=self._now())
-        self.health = HealthChecks()
         self._observer = ObserverSource(self._take, self.state.inputs, self._now)
         self._evidence = EvidenceLog(self.state, _static_members(config), self._wall)
         self._store = Store(config.store, self._to_store, self._restore, self._wall)
-        self._stored_node: str | None = None
-        """The id of the node whose state was in the database. None once this node has reported its own id."""
-        self._last_run: LastRun | None = None
         self._events = EventRecorder(EventLog(MAX_EVENTS), self._wall, self._store.append)
-        self.overrides = OverrideService(self.state, self._events, self._wall)
-        self._acceptances = AcceptanceService(self.state, self._events, self._wall, self._now)
+        self._conclusions = Conclusions(
+            self.state, self._events, now=self._now, wall=self._wall, monotonic=time.monotonic
+        )
+        self.health, self.overrides = self._conclusions.health, self._conclusions.overrides
         self._access = Access(self._rejected)
         self._lookups = NameLookups()
         self._others = OtherSidecars(
@@ -151,7 +142,11 @@ class Sidecar:
         self._introductions = Introductions()
         self._namespace, self._host = pod_namespace(), socket.gethostname()
         self._node = NodeSources(
-            self.state, self._take, self._now, lambda: self._stored_node, is_in_pod=bool(self._namespace)
+            self.state,
+            self._take,
+            self._now,
+            lambda: self._conclusions.stored_node,
+            is_in_pod=bool(self._namespace),
         )
         self._probing = ProbeSource(
             self.state,
@@ -200,7 +195,7 @@ class Sidecar:
         self._tasks.start("certificates", self._certificates.run)
         self._tasks.start("files", partial(self._reloader.watch, self._access.files_changed, self._apply_web))
         event(_log, logging.INFO, "serving", urls=" ".join(self._server.urls))
-        self._events.record_start(self._last_run)
+        self._events.record_start(self._conclusions.last_run)
         return self._server.urls
 
     async def reload(self) -> Sequence[str]:
@@ -314,8 +309,6 @@ class Sidecar:
 
     def _take(self, evidence: Evidence) -> None:
         """Pass one piece of evidence, such as a probe's result, from its source to the cluster state."""
-        if isinstance(evidence, NodeIdentity) and evidence.id:
-            self._check_stored_node(evidence.id)
         self._notice_pause()
         self._add(evidence, self._now())
 
@@ -337,7 +330,7 @@ class Sidecar:
     def _add(self, evidence: Evidence, now: float) -> None:
         identity = self.state.history.identity.ids
         self._evidence.add_evidence(evidence, now)
-        self.state.take(evidence, now)
+        self._conclusions.take(evidence, now)
         if self.state.history.identity.ids != identity:
             self._store.save_soon()
 
@@ -361,42 +354,20 @@ class Sidecar:
         # ``limit`` is the most that the clock advances between two ticks. Change it only after the tick,
         # because a smaller limit before the tick would turn the clock back.
         self._clock.limit = self.state.thresholds.unit
-        isolated = self.state.isolated
         # Name the node after its host only if the sidecars exchange reports, because the other sidecars learn
         # that name from the reports. Without them, the sidecars would use different names for one member.
         if self._config.reports.enabled:
             self.state.set_host_name(short_name_at(host_of(self.state.node.address)))
-        transitions = self.state.detect(now)
-        self._evidence.add_detection(now)
-        self._events.record_states(transitions, now)
-        self._events.record_leader(self.state, now)
-        self._events.record_seals(self.state, now)
-        self._events.record_addresses(self.state, now)
-        self._acceptances.update()
-        if transitions or self.health.is_due(self.state, now):
-            self._check_health(now)
-        if self.state.isolated is not isolated:
-            self._events.record(EntryKind.REJOINED if isolated else EntryKind.ISOLATED)
-        has_configuration = self.state.configuration is not None
-        self.overrides.update(members_known=has_configuration, finished=self.health.maintenance.finished)
+        try:
+            self._conclusions.detect(now, self._status)
+        finally:
+            self._evidence.add_detection(now, self._circumstances(), self.health.sidecar)
         self._probing.update(now)
         self._others.update(now)
         web = self._access.settings
         self._observer.send_view(
             self.state, self.health.effect, is_public=not (web.users or web.requires_certificate)
         )
-
-    def _check_health(self, now: float) -> None:
-        """Update the health checks, log their new internal errors, and record the events."""
-        failed = self.health.errors.keys()
-        began, ended = self.health.update(self.state, now, self._status())
-        for check in sorted(self.health.errors.keys() - failed):
-            error = repr(self.health.errors[check])
-            event(_log, logging.ERROR, "internal error in a health check", check=check, error=error)
-        if self.health.errors.keys() - self.health.sidecar.disabled:
-            INTERNAL_ERRORS.total += 1
-        self._events.raised(began)
-        self._events.cleared(ended)
 
     def _alerts(self, wall: float) -> list[dict[str, Any]]:
         """Return the alerts for an Alertmanager whose clock shows ``wall``."""
@@ -479,71 +450,32 @@ class Sidecar:
             disabled=frozenset(self._config.checks.disabled),
         )
 
-    def _restore(self, stored: Stored) -> None:
-        """Restore what the database had at the start, unless it belongs to another node.
-
-        The stored state is not evidence. A member keeps its stored state only until real evidence arrives.
-        """
-        self._events.log.restore(stored.events)
-        self.health.writes.restore(stored.writes, stored.measured_writes)
-        is_ours = stored.history is None or stored.history.is_for(self._config.cluster.name or "")
-        if stored.history is not None and is_ours:
-            self.state.history.restore(stored.history, self._wall(), self._now())
-            self._acceptances.update(is_restored=True)
-        if stored.volume is not None:  # a server that has lost its volume often has a new id
-            self.state.volume.restore(stored.volume)
-        stored_node = stored.memory.node if stored.memory is not None else None
-        if None not in {stored_node, self.state.node.id} and stored_node != self.state.node.id:
-            event(_log, logging.WARNING, _FOREIGN, stored=stored_node, node=self.state.node.id)
-            return
-        self.overrides.restore(stored.overrides)
-        if stored.roster is not None:
-            self.state.roster.restore(stored.roster, self._now())
-        if stored.problems is not None:
-            self.health.earlier_starts.restore(stored.problems, self._wall(), self._now())
-        self._stored_node = stored_node
-        if not is_ours:
-            event(_log, logging.WARNING, _OTHER_NAME, cluster=self._config.cluster.name)
-            return
-        self._last_run = stored.last_run
-        if stored.memory is None:
-            return
-        age = self._wall() - stored.memory_at
-        now = self._now()
-        self._evidence.add_memory(stored.memory, age, now)
-        used = self.state.restore(stored.memory, age, now)
-        event(_log, logging.INFO, "stored state", used=used, age=f"{age:.0f}s", node=stored.memory.node)
-
-    def _to_store(self) -> Stored:
-        """Return the state to save. While no members are known, the database keeps its stored members."""
-        memory = self.state.remember(self._now()) if self.state.members else None
-        # If the roster (the voters that the cluster should have) came from another sidecar's report, store it
-        # only if the sidecars share a secret. Without a secret, any program at a member's address could have
-        # sent it.
-        is_trusted = not self.state.roster.is_adopted or self._config.reports.token_file is not None
-        return Stored(
-            memory,
-            self._wall(),
-            self.overrides.entries(),
-            writes=tuple(self.health.writes.inferred),
-            measured_writes=tuple(self.health.writes.measured),
-            roster=self.state.roster.remember() if is_trusted else None,
-            history=self.state.history.remember(self._wall(), self._now(), self._config.cluster.name or ""),
-            problems=self.health.remember_problems(self._wall(), self._now()),
-            volume=self.state.volume.known,
+    def _circumstances(self) -> Circumstances:
+        inputs, config = self.state.inputs, self._config
+        return Circumstances(
+            sources=dict(inputs.up),
+            api_refuses=inputs.api_refuses,
+            dropped=inputs.dropped,
+            host_name=self.state.host_name,
+            system=self._node.system,
+            wording=self._node.wording,
+            cluster=config.cluster.name or "",
+            expected_voters=config.cluster.expected_voters,
+            has_token=exchange_token(self._access.token) is not None,
+            has_secret=config.reports.token_file is not None,
         )
 
-    def _check_stored_node(self, node: str) -> None:
-        """Forget the restored overrides, expected voters and problems if they were not stored for ``node``.
+    def _restore(self, stored: Stored) -> None:
+        now = self._now()
+        age = self._conclusions.restore(stored, self._config.cluster.name or "", now)
+        if stored.memory is not None and age is not None:
+            self._evidence.add_memory(stored.memory, age, now)
 
-        The cluster state drops the restored members by itself.
-        """
-        stored, self._stored_node = self._stored_node, None
-        if stored is not None and stored != node:
-            event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
-            self.overrides.forget()
-            self.health.earlier_starts = EarlierStarts()
-            self.state.roster = Roster(self.state.roster.configured)
+    def _to_store(self) -> Stored:
+        config = self._config
+        return self._conclusions.to_store(
+            config.cluster.name or "", has_secret=config.reports.token_file is not None
+        )
 
     def _make_server(self) -> WebServer:
         exposition = Exposition(
@@ -568,13 +500,14 @@ class Sidecar:
             ready=self.ready,
             events=self._events.log,
             overrides=self.overrides,
-            acceptances=self._acceptances,
+            acceptances=self._conclusions.acceptances,
+            decided=self._evidence.add_decision,
             writes=lambda: self.health.writes.inferred,
             measured_writes=lambda: self.health.writes.measured,
             mutes=self._mutes,
             save=self._store.save,
             report=ReportBatches(self._report, lambda: self._others.report_gap).next,
-            unnamed_node=self._unnamed_node,
+            unnamed_node=self._conclusions.unnamed_node,
             introduce=lambda header: self._introductions.take(header, self._now()),
             evidence=self._evidence.export,
             checkup=self.checkup,
@@ -596,20 +529,6 @@ class Sidecar:
 
     def _report(self) -> bytes | None:
         return self._others.report(self.health.report(self.state, self._now()), self.overrides.entries())
-
-    def _unnamed_node(self) -> UnnamedNode:
-        """Return what other sidecars get in place of a report, while the id of this node is unknown."""
-        now = self._now()
-        opinion = self.state.recent_opinion(now)
-        return UnnamedNode(
-            error=SEALED_WITHOUT_ID if self.state.is_own_node_sealed(now) else WITHOUT_ID,
-            not_joined=self.health.sidecar.has_not_joined,
-            address=opinion.address,
-            cluster_id=opinion.cluster_id,
-            removed=self.health.sidecar.api_sign is Sign.REMOVED,
-            lacks_volume=self.state.volume.missing is not None,
-            has_ticket=any(not each.has_ended for each in self.health.exported.series.values()),
-        )
 
     def _set_test_alert(self, active: bool) -> None:
         """Start or end the test alert. It also ends by itself."""

@@ -13,7 +13,7 @@ import pytest
 from tests.package_files import PACKAGE, ROOT, modules
 
 LAYERS: Final = (
-    *("__main__", "cli", "demo", "sidecar", "web", "views", "storage", "sources", "config"),
+    *("__main__", "cli", "demo", "sidecar", "conclusions", "web", "views", "storage", "sources", "config"),
     *("health", "cluster", "runtime", "__init__"),
 )
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""

@@ -167,7 +167,7 @@ async def test_the_identity_outlasts_a_restart_and_a_new_node_id_and_an_acceptan
     assert await serve("n1", "old") == (False, [])
     accepted = ["ann accepted the loss of data: rebuilt"]
     assert await serve(
-        "n9", "new", lambda each: each._acceptances.accept("ann", "rebuilt", announces=False)
+        "n9", "new", lambda each: each._conclusions.acceptances.accept("ann", "rebuilt", announces=False)
     ) == (True, accepted)
     assert await serve("n9", "new") == (False, accepted)
 

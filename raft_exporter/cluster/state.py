@@ -119,7 +119,7 @@ class ClusterState:
         self.unnamed_without_volume: set[str] = set()
         """The members whose sidecars have no report, but last answered that the data volume is missing."""
         self._static = tuple(static)
-        self._host_name = ""
+        self.host_name = ""
         self._held_configuration: Configuration | None = None
         """A configuration that the node reported without a leader.
 
@@ -431,12 +431,12 @@ class ClusterState:
         if peer in self.members or peer != (node.id or ""):
             return self.members.names.get(peer, peer)
         server = Server(peer, node.opinion.address or node.address, name=node.opinion.name)
-        return spellings(server, self._host_name)[0]
+        return spellings(server, self.host_name)[0]
 
     def set_host_name(self, name: str) -> None:
         """Set the name of the node's host. A name that is not a plain host name counts as unknown."""
-        self._host_name, own = name if HOST_NAME.fullmatch(name) else "", self.node.id or ""
-        self.members.add_host_names(own, {own: self._host_name})
+        self.host_name, own = name if HOST_NAME.fullmatch(name) else "", self.node.id or ""
+        self.members.add_host_names(own, {own: self.host_name})
 
     def names_of(self, peers: Iterable[str]) -> str:
         """Return the names of some members, as a list for a sentence."""

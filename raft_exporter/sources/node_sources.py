@@ -181,10 +181,15 @@ class NodeSources:
         return None if self._api is None else self._api.product.auto_unseal
 
     @property
+    def wording(self) -> tuple[str, str]:
+        """The name and the version that select the node's entry in ``config/profiles.yml``."""
+        name, version, _ = Product() if self._api is None else self._api.product
+        return name or self.system, version
+
+    @property
     def profile(self) -> Profile:
         """The wording for the node's system, for the texts of alerts."""
-        name, version, auto_unseal = Product() if self._api is None else self._api.product
-        return profile_of(name or self.system, version, auto_unseal=auto_unseal, in_pod=self._is_in_pod)
+        return profile_of(*self.wording, auto_unseal=self.auto_unseal, in_pod=self._is_in_pod)
 
     @property
     def is_on_this_host(self) -> bool:

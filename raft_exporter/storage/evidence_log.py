@@ -1,7 +1,8 @@
 """The evidence of the last 15 minutes, kept in memory for the command ``rehearse``.
 
 Each record is one call of the cluster state. A new cluster state that gets the same calls in the same order
-detects the same states.
+detects the same states. The detections also have all other input of the health checks, so that the logs of
+all sidecars together can replay an incident (docs/development/recordings.md).
 """
 
 import gzip
@@ -10,12 +11,13 @@ import zlib
 from collections import deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
-from typing import IO, Annotated, Final, TypeAlias
+from typing import IO, Annotated, Any, Final, TypeAlias
 
 import msgspec
 from msgspec import Meta, Struct
 
-from raft_exporter.cluster.evidence import ClusterIdentity, Evidence, NodeIdentity, Server
+from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Server
+from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Policy
@@ -28,6 +30,9 @@ _SEGMENT_SECONDS: Final = 60.0
 _SEGMENT_RECORDS: Final = 20_000
 _SEGMENT_BYTES: Final = 1 << 20
 """The limits of one segment of the recorded evidence: its seconds, records and compressed bytes."""
+
+_DERIVED: Final = frozenset({"profile", "unix_time"})
+"""The fields of the status that a replay derives from ``Circumstances.wording`` and ``Detection.wall``."""
 
 MAX_LINE: Final = 3 << 20
 """Maximum size of one record in characters."""
@@ -69,11 +74,54 @@ class Took(Struct, frozen=True, tag="took", array_like=True):
     evidence: Evidence
 
 
+class Circumstances(Struct, frozen=True):
+    """What the core reads besides the evidence and the sidecar's status. Stored files have these names."""
+
+    sources: dict[str, bool | None] = {}
+    """Whether each source is connected."""
+    api_refuses: bool = False
+    dropped: int = 0
+    """How many observations the Go observer has dropped."""
+    host_name: str = ""
+    system: str = ""
+    wording: tuple[str, str] = ("", "")
+    """The name and the version that select the entry in ``config/profiles.yml``."""
+    cluster: str = ""
+    expected_voters: int | None = None
+    has_token: bool = False
+    """Whether the sidecar has an operators' token with which it shares its overrides."""
+    has_secret: bool = False
+    """Whether it has ``reports.token_file``."""
+
+
+class Overridden(Struct, frozen=True, tag="overridden"):
+    """A person has set or cleared an override at this sidecar."""
+
+    override: Override
+
+
+class Accepted(Struct, frozen=True, tag="accepted"):
+    """A person has accepted or announced a loss of data at this sidecar."""
+
+    author: str
+    reason: str
+    announces: bool
+
+
+Decision: TypeAlias = Overridden | Accepted
+
+
 class Detection(Struct, frozen=True, tag="judged", array_like=True):
-    """Records the call ``ClusterState.detect(at)``, which happened at the Unix time ``wall``."""
+    """Records the call ``ClusterState.detect(at)``, which happened at the Unix time ``wall``.
+
+    ``changes`` has the fields of :class:`Circumstances` and of ``SidecarStatus`` that have changed since the
+    last detection, and ``decisions`` what people have done since then.
+    """
 
     at: Observed
     wall: Time
+    changes: dict[str, Any] = {}
+    decisions: tuple[Decision, ...] = ()
 
 
 class Adopted(Struct, frozen=True, tag="adopted", array_like=True):
@@ -128,10 +176,21 @@ class EvidenceLog:
     """Records the calls of one cluster state, so that ``rehearse`` can replay them.
 
     With each call of ``adopt``, ``restore``, ``take`` or ``detect``, call the matching method here.
-    ``static`` are the members from the configuration. ``wall`` returns the Unix time.
+    ``static`` are the members from the configuration. ``wall`` returns the Unix time. ``copy`` gets each
+    record too, for a reader that needs more than 15 minutes, or must outlast this process.
     """
 
-    def __init__(self, state: ClusterState, static: Sequence[Server], wall: Callable[[], float]) -> None:
+    def __init__(
+        self,
+        state: ClusterState,
+        static: Sequence[Server],
+        wall: Callable[[], float],
+        copy: Callable[[Record], None] = lambda _: None,
+    ) -> None:
+        self._copy = copy
+        self._fields: dict[str, Any] = {}
+        """The values of ``Detection.changes`` that the present segment has."""
+        self._decisions: list[Decision] = []
         self._state = state
         self._static = tuple(static)
         self._wall = wall
@@ -140,27 +199,42 @@ class EvidenceLog:
 
         The records stay in small chunks, because large objects would fragment the heap.
         """
-        self._segment = _Segment(state.started_at, [self._began(state.started_at)])
+        began = self._began(state.started_at)
+        self._segment = _Segment(state.started_at, [began])
+        copy(began)
 
     def add_settings(self, static: Sequence[Server], at: float) -> None:
         """Record that the cluster state has new thresholds and these static members."""
         self._static = tuple(static)
         thresholds = self._state.thresholds
-        self._segment.add(Adopted(at, thresholds.heartbeat_timeout, thresholds.policy, self._static))
+        self._add(Adopted(at, thresholds.heartbeat_timeout, thresholds.policy, self._static))
 
     def add_memory(self, memory: Memory, age: float, at: float) -> None:
         """Record that the cluster state was restored from ``memory``."""
-        self._segment.add(Restored(at, memory, age))
+        self._add(Restored(at, memory, age))
 
     def add_evidence(self, evidence: Evidence, at: float) -> None:
-        """Record a piece of evidence, except the identity of the data, on which no member's state depends."""
-        if not isinstance(evidence, ClusterIdentity):
-            self._segment.add(Took(at, evidence))
+        """Record a piece of evidence."""
+        self._add(Took(at, evidence))
 
-    def add_detection(self, at: float) -> None:
-        """Record that the states of all members were detected."""
-        self._segment.add(Detection(at, self._wall()))
+    def add_decision(self, decision: Decision) -> None:
+        """Record what a person has decided, with the next detection."""
+        self._decisions.append(decision)
+
+    def add_detection(self, at: float, *inputs: Struct) -> None:
+        """Record that the states of all members were detected, with these circumstances and this status."""
+        known = self._fields
+        changes = {
+            name: value
+            for each in inputs
+            for name, value in msgspec.structs.asdict(each).items()
+            if name not in _DERIVED and (name not in known or known[name] != value)
+        }
+        known |= changes
+        self._add(Detection(at, self._wall(), changes, tuple(self._decisions)))
+        self._decisions.clear()
         if self._segment.is_full(at):
+            known.clear()
             self._complete.append((self._segment.start, self._segment.compressed()))
             self._segment = _Segment(at, self._snapshot(at))
 
@@ -171,6 +245,10 @@ class EvidenceLog:
         return b"".join(
             [gzip.compress(_HEADER), start, *(part for _, records in segments for part in records)]
         )
+
+    def _add(self, record: Record) -> None:
+        self._segment.add(record)
+        self._copy(record)
 
     def _began(self, at: float) -> Began:
         thresholds = self._state.thresholds

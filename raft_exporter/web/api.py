@@ -24,6 +24,7 @@ from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedN
 from raft_exporter.storage import database
 from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.events import Entry, EventLog
+from raft_exporter.storage.evidence_log import Accepted, Decision, Overridden
 from raft_exporter.storage.overrides import OverrideService
 from raft_exporter.views.api_responses import (
     MAX_EVENTS,
@@ -74,6 +75,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     reload: Callable[[], Awaitable[Sequence[str]]]
     wall: Callable[[], float]
     store_error: Callable[[], str] = str
+    decided: Callable[[Decision], None] = lambda _: None
+    """Is called with each override that a person sets or clears, and each loss that a person accepts."""
     unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
     """Returns the answer that other sidecars get in place of a report while this node's id is unknown."""
     introduce: Callable[[str], object] = str
@@ -283,6 +286,7 @@ class Handlers:
             wanted.reason,
             until_online=wanted.until_online,
         )
+        self._parts.decided(Overridden(override))
         stored, error = await self._save()
         return _json(OverrideSet(ActiveOverride.of(override, self._parts.wall()), stored, error))
 
@@ -297,8 +301,9 @@ class Handlers:
         peer = (
             name if any(each.peer == name for each in self._parts.overrides.active()) else self._member(name)
         )
-        if self._parts.overrides.clear(peer, author, reason) is None:
+        if (cleared := self._parts.overrides.clear(peer, author, reason)) is None:
             raise web.HTTPNotFound(reason=self._no_override(peer))
+        self._parts.decided(Overridden(cleared))
         return _json(OverrideCleared(peer, *await self._save()))
 
     async def _acceptance(self, _: web.Request) -> web.Response:
@@ -318,6 +323,7 @@ class Handlers:
                 "(--announce). For a missing volume, use --volume"
             )
         self._parts.acceptances.accept(author, reason, announces=wanted.announce)
+        self._parts.decided(Accepted(author, reason, wanted.announce))
         until = self._parts.wall() + ANNOUNCED_FOR if wanted.announce else None
         return _json(LossAccepted(until, tuple(self._parts.acceptances.lacking()), *await self._save()))
 

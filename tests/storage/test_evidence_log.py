@@ -119,7 +119,7 @@ def test_a_file_is_compressed_if_its_name_ends_in_gz(tmp_path):
     record = Detection(1.5, WALL)
     write_file(tmp_path / "a", [record])
     write_file(tmp_path / "a.gz", [record])
-    text = b'{"format":"raft-exporter evidence","version":1}\n["judged",1.5,1700000000.0]\n'
+    text = b'{"format":"raft-exporter evidence","version":1}\n["judged",1.5,1700000000.0,{},[]]\n'
     assert (tmp_path / "a").read_bytes() == text
     assert gzip.decompress((tmp_path / "a.gz").read_bytes()) == text
 
