@@ -130,7 +130,8 @@ exam: $(SECURED) $(call conda,oldest nomad-1.6) ## Examine routine work and faul
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(VARIANT),--variant $(VARIANT)) $(if $(STEPS),--steps "$(STEPS)") \
 		$(if $(EXPORTER),--exporter "$(EXPORTER)") $(if $(LOGS),--logs "$(LOGS)") \
 		$(if $(SHAPE),--shape $(SHAPE)) $(if $(MONTH),--month) $(if $(DAY),--day) \
-		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME)) $(if $(WITHOUT_INHIBITION),--without-inhibition)
+		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME)) $(if $(WITHOUT_INHIBITION),--without-inhibition) \
+		$(if $(RECORDED),--recorded)
 
 .PHONY: mutants
 mutants: setup ## Plant small bugs in a module, and list those that its tests miss: MODULE=history/outages.py TESTS=...

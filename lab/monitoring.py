@@ -83,6 +83,11 @@ class Monitoring(DemoMonitoring):
         rows = self._ask("query_range", query=expression, **span)["result"]
         return [(row["metric"], [float(at) for at, _ in row["values"]]) for row in rows]
 
+    def samples(self, selector: str) -> list[tuple[dict[str, str], list[tuple[float, float]]]]:
+        """Return the labels of each series of a range selector, with the times and values of its samples."""
+        rows = self._ask("query", query=selector)["result"]
+        return [(row["metric"], [(float(at), float(value)) for at, value in row["values"]]) for row in rows]
+
     def intervals(self) -> set[float]:
         """Return the evaluation intervals of the rule groups, in seconds."""
         return {group["interval"] for group in self._ask("rules")["groups"]}

@@ -14,6 +14,8 @@ from lab.certificates import Certificates
 from lab.disk import require_disks
 from lab.network import Loopback, Network, enter
 from lab.programs import ENDS_WITH_PARENT, find, find_oldest
+from lab.recordings import copying_sidecar
+from lab.recordings.traces import EVIDENCE
 from lab.servers import getting_started
 from lab.servers.sidecar import Sidecar
 from lab.servers.systems import SYSTEMS, server_class
@@ -370,7 +372,10 @@ class Cluster(RaftCluster):
             disk.mount() if self.network.has_own_hosts else disk.path.mkdir()
 
     def _start_sidecar(self, server):
-        self.sidecars[server.id] = Sidecar.of(server, self.exporter)
+        program = self.exporter
+        if self.variant.recorded:
+            program = copying_sidecar.command(self.home / EVIDENCE, server.name)
+        self.sidecars[server.id] = Sidecar.of(server, program)
         self.sidecars[server.id].start()
 
 

@@ -31,6 +31,7 @@ class Variant(Struct, frozen=True):
     * ``key_files``: the servers are Nomad 1.6, which keeps its encryption keys in files beside Raft.
     * ``shared_monitoring``: two Prometheus servers send to two Alertmanagers, which other teams also use.
     * ``clients_reconnect``: the writer opens a new connection for each write, as a command or a job does.
+    * ``recorded``: the sidecars copy their evidence to files, for a recording.
     """
 
     tls: bool = True
@@ -52,6 +53,7 @@ class Variant(Struct, frozen=True):
     key_files: bool = False
     shared_monitoring: bool = False
     clients_reconnect: bool = False
+    recorded: bool = False
 
     @property
     def keeps_dead_servers(self):

@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from lab.judges import judge
 from lab.judges.history import RESTART_TIME, History, Step
 from lab.programs import MissingError, find
+from lab.recordings.traces import AFTERWARDS
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
 from lab.servers.systems import SYSTEMS
 from lab.servers.variants import VARIANTS, chosen_variant, variants_of
@@ -129,7 +130,10 @@ def _examine(run, home, chosen, seconds, against):
     exporter = shlex.split(options["EXPORTER"]) or THIS_CHECKOUT
     system = options["SYSTEM"]
     variant = replace(
-        options["SHAPE"].of(options["VARIANT"]), scraped=bool(against), restart_time=history.restart_time
+        options["SHAPE"].of(options["VARIANT"]),
+        scraped=bool(against),
+        restart_time=history.restart_time,
+        recorded=bool(options["RECORDED"]),
     )
     with ExitStack() as stack:
         cluster = stack.enter_context(
@@ -155,6 +159,9 @@ def _examine(run, home, chosen, seconds, against):
         exam.rest()
         for name in month.miscounted(history) if options["MONTH"] else ():
             exam.complain(f"{name} sends a wrong number of notifications")
+        if variant.recorded:
+            time.sleep(AFTERWARDS)
+            monitor.save_traces()
 
 
 def _ignore_stop_signals():
@@ -195,6 +202,7 @@ def _exit_if_impossible(system, shape, against):
 @click.option("--without-inhibition", is_flag=True, help="Run Alertmanager without the inhibit rules.")
 @click.option("--exporter", default="", help="The raft-exporter command to examine. Default: this checkout.")
 @click.option("--logs", type=click.Path(path_type=Path), help="Always keep the logs, in this new directory.")
+@click.option("--recorded", is_flag=True, help="Add the traces for a recording to the logs.")
 @click.option(
     "--against", type=click.Path(path_type=Path), help="Published rules. tests.exam.other_rules sets it."
 )
@@ -212,6 +220,7 @@ def main(
     without_inhibition,
     exporter,
     logs,
+    recorded,
     against,
 ):
     variant = chosen_variant(system, variant)
@@ -236,7 +245,7 @@ def main(
     home.mkdir(parents=True, exist_ok=True)
     options = {"SYSTEM": system, "SEED": seed, "VARIANT": variant, "SHAPE": shape, "EXPORTER": exporter}
     options |= {"MONTH": int(is_month or is_day), "RESTART_TIME": restart_time}
-    options |= {"WITHOUT_INHIBITION": int(without_inhibition)}
+    options |= {"WITHOUT_INHIBITION": int(without_inhibition), "RECORDED": int(recorded)}
     run = Run(options, Timeline(home / "timeline.log"))
     run.timeline.say(f"examination of {system} ({variant}, {shape}), seed {seed}, logs in {home}")
     for number in _STOP_SIGNALS:

@@ -25,6 +25,7 @@ from lab.faults import (
 from lab.judges import judge
 from lab.judges.history import Rule
 from lab.network import SIDECAR_PORT
+from lab.recordings.traces import LINGER
 from lab.timeline import Span
 from lab.waiting import require, within
 from raft_exporter.cluster.quorum import majority
@@ -83,6 +84,7 @@ def suffer(exam, what, fault, impaired, cure, *, visible=True, raises=()):
 def await_notification(exam, fault, *, visible=True):
     seconds = _NOTIFIED_WITHIN + exam.history.longer_wait if visible else _UNSEEN_FOR
     within(seconds + exam.history.longer_scrape, lambda: judge.new_notifications(exam.history, fault.began))
+    time.sleep(LINGER * exam.cluster.variant.recorded)
     fault.ended = time.time()
     if visible:
         exam.history.faults.append(fault)

@@ -21,6 +21,7 @@ from lab.judges.history import Alert, Message, Poll
 from lab.judges.received import heard_in
 from lab.monitoring import Alerting
 from lab.programs import ENDS_WITH_PARENT
+from lab.recordings.traces import save_traces
 from lab.servers.variants import EXAMPLES
 from lab.timeline import Span
 from lab.waiting import require
@@ -152,6 +153,11 @@ class Monitor:
         with suppress(requests.RequestException):
             return bool(self._programs.query(f"ALERTS{{{selector}}}"))
         return True
+
+    def save_traces(self):
+        """Leave what a recording needs in the cluster's folder."""
+        hosts = {each.name: each.host for each in self._cluster.nodes.values()}
+        save_traces(self._cluster.home, self._history, hosts, self._programs.replicas[0])
 
     def blocked_seconds(self, seconds):
         """Return the "Time blocked" of the Cluster dashboard for the last seconds."""

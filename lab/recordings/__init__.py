@@ -1,0 +1,1 @@
+"""Recordings of real incidents, and their replay. See docs/development/recordings.md."""

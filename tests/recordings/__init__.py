@@ -1,0 +1,1 @@
+"""Replays the recordings of real incidents. See docs/development/recordings.md."""
