@@ -181,7 +181,7 @@ class NodeSources:
         return None if self._api is None else self._api.product.auto_unseal
 
     @property
-    def wording(self) -> tuple[str, str]:
+    def wording(self) -> tuple[str | None, str]:
         """The name and the version that select the node's entry in ``config/profiles.yml``."""
         name, version, _ = Product() if self._api is None else self._api.product
         return name or self.system, version

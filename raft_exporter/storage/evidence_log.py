@@ -83,8 +83,8 @@ class Circumstances(Struct, frozen=True):
     dropped: int = 0
     """How many observations the Go observer has dropped."""
     host_name: str = ""
-    system: str = ""
-    wording: tuple[str, str] = ("", "")
+    system: str | None = None
+    wording: tuple[str | None, str] = (None, "")
     """The name and the version that select the entry in ``config/profiles.yml``."""
     cluster: str = ""
     expected_voters: int | None = None

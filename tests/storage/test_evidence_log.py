@@ -3,6 +3,7 @@
 import gzip
 
 import pytest
+from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
     NodeIdentity,
@@ -16,12 +17,16 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.saved_state import Memory
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Policy, Thresholds
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import evidence_log
 from raft_exporter.storage.evidence_log import (
+    Accepted,
     Adopted,
     Began,
+    Circumstances,
     Detection,
+    EvidenceLog,
     Restored,
     Took,
     read_records,
@@ -113,6 +118,23 @@ def test_a_file_has_the_same_records(tmp_path, name):
     records = sidecar.records()
     assert write_file(tmp_path / name, records) == len(records)
     assert list(read_records((tmp_path / name).read_bytes(), name)) == records
+
+
+def test_a_detection_has_what_has_changed_and_each_segment_begins_with_everything():
+    sidecar, copies = Sidecar(), []
+    log = EvidenceLog(sidecar.state, (), lambda: WALL, copies.append)
+    status, decision = SidecarStatus(free_disk=9, unix_time=WALL), Accepted("ann", "rebuilt", announces=False)
+    log.add_detection(1.0, Circumstances(), status)
+    log.add_decision(decision)
+    log.add_detection(2.0, Circumstances(api_refuses=True), replace(status, unix_time=WALL + 1))
+    for at in (61.0, 62.0):
+        log.add_detection(at, Circumstances(), status)
+    _, first, second, third, fourth = read_records(log.export(), "the log")
+    assert (first.changes["free_disk"], first.changes.keys() & {"profile", "unix_time"}) == (9, set())
+    assert (second.changes, second.decisions) == ({"api_refuses": True}, (decision,))
+    assert (third.changes, third.decisions) == ({"api_refuses": False}, ())
+    assert fourth.changes == first.changes
+    assert [each.at for each in copies] == [0.0, 1.0, 2.0, 61.0, 62.0]
 
 
 def test_a_file_is_compressed_if_its_name_ends_in_gz(tmp_path):

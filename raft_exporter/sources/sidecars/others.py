@@ -126,14 +126,7 @@ class OtherSidecars:
 
     def report(self, report: Report | None, overrides: Sequence[Override]) -> bytes | None:
         """Return the body of this sidecar's report, or None while the node's id is unknown."""
-        token, wall = self._token(), time.time()
-        if report is None:
-            return None
-        muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
-        if token is None:
-            report, muted = replace(report, muted=tuple(muted)), []
-        shared = [each.as_sent(wall) for each in overrides]
-        return encode(report, shared, token, muted)
+        return None if report is None else own_report(report, overrides, self._token(), time.time())
 
     def with_address(self) -> Mapping[str, bool]:
         """Return, for each other member with a known sidecar URL, whether its reports are fetched."""
@@ -207,6 +200,14 @@ class OtherSidecars:
 
     def _rejected(self, reason: str) -> None:
         self._state.inputs.rejected[SOURCE, reason] += 1
+
+
+def own_report(report: Report, overrides: Sequence[Override], token: Secret | None, wall: float) -> bytes:
+    """Encode a report at the Unix time ``wall``. Without a ``token``, the overrides are sent as mutes."""
+    muted = [(each.peer, each.end - wall) for each in overrides if each.is_active(wall)]
+    if token is None:
+        report, muted = replace(report, muted=tuple(muted)), []
+    return encode(report, [each.as_sent(wall) for each in overrides], token, muted)
 
 
 def choose_reporters(
