@@ -39,6 +39,11 @@ def history_of(world: World, committing: Sequence[str]) -> History:
         writes=_writes(world, committing),
         steps=[Step("simulation", 0.0, world.until, routine=_is_routine(world.script))],
         absences=list(_faults(world.script)),
+        deaths=[
+            Span(node, *span)
+            for node in world.script.members
+            for span in (*world.script.process_down[node], *world.script.host_down[node])
+        ],
     )
 
 

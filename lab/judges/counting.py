@@ -37,6 +37,9 @@ def _has_its_events(history, alert, since):
         voters = 2 * history.step_at(alert.began).tolerance + 1
         since = max(since, alert.began - MEMORY - history.scrape_interval)
         return sum(since <= each.began <= alert.notified for each in history.leaders[1:]) > voters
+    stops = [each for each in history.absences if each.name == alert.member and each.began <= alert.began]
+    if len(stops) == 1 and stops[0] in history.deaths:
+        return False  # it has died once, however often the others have failed
     # A server can fail several times in one absence. A failure without a name is one of all servers.
     return any(
         sum(each.name in {alert.member, ""} and each.overlaps(since, alert.began) for each in stops) >= FLAPS

@@ -121,6 +121,16 @@ class Poll:
 
 
 @dataclass
+class RestartAnswer:
+    """What the sidecar of ``asked`` says about a restart of ``about``. A yes has no ``reasons``."""
+
+    at: float
+    asked: str
+    about: str
+    reasons: str
+
+
+@dataclass
 class History:
     writes: list[Write] = field(default_factory=list)
     """In the order of their ends."""
@@ -143,6 +153,8 @@ class History:
     """The times in which the examination stopped or impaired a server."""
     crashes: list[Span] = field(default_factory=list)
     """Each kill of a server that crashes several times in one absence."""
+    deaths: list[Span] = field(default_factory=list)
+    """The absences in which a server's process did not run, as far as that is known."""
     broken_links: list[Span] = field(default_factory=list)
     """The times in which two followers could not reach each other, and so could not elect each other."""
     unreachable: list[Span] = field(default_factory=list)
@@ -165,6 +177,7 @@ class History:
     """The faults that must cause a notification."""
     refusals: list[Span] = field(default_factory=list)
     """The times in which ``safe-to-restart`` gave no yes."""
+    restart_answers: list[RestartAnswer] = field(default_factory=list)
     bad_advice: list[Span] = field(default_factory=list)
     """The advice that could not be followed."""
     untrue: list[Span] = field(default_factory=list)

@@ -11,6 +11,7 @@ from lab.judges.counting import CHURN, COUNTING, FLAPPING, FLAPS, MEMORY, flaps_
 from lab.judges.emergencies import DELIVERY, OUTAGE, RESOLUTION, emergencies, failing_writes, page_needed_from
 from lab.judges.history import Rule
 from lab.judges.needed import needless
+from lab.judges.restarts import harmful_yeses
 from lab.judges.routing import misrouted, repeated_after_end
 from lab.timeline import Span
 from lab.writer import BLOCKED
@@ -63,6 +64,7 @@ def violations(history, now):
         *_closed_tickets(history),
         *_broken_promises(history),
         *_refusals(history),
+        *_harmful_yeses(history),
         *(Violation(Rule.ADVICE_WORKS, each.began, each.name) for each in history.bad_advice),
         *_lost_writes(history),
         *_endless_alerts(history, now),
@@ -326,6 +328,15 @@ def _broken_promises(history):
         if failing > promise.limit:
             text = f"{promise.name}, and writes did not resume within {promise.limit:g} s"
             yield Violation(promise.rule, promise.began, text)
+
+
+def _harmful_yeses(history):
+    """Yield the first one for each voter in a step."""
+    found = {}
+    for answer, missing in harmful_yeses(history):
+        step = history.step_at(answer.at).name
+        found.setdefault(f"in {step}, {answer.about} gets a yes while {missing} stores nothing", answer.at)
+    return [Violation(Rule.SAFE_IS_SAFE, at, text) for text, at in found.items()]
 
 
 def _undisturbed(history, span, after):

@@ -16,9 +16,9 @@ import yaml
 
 from lab.alertmanager_example import SETTINGS
 from lab.company import RECEIVERS, AlertingPair, pasted
-from lab.judges.claims import contradictions, denies_writes
-from lab.judges.history import Alert, Message, Poll
+from lab.judges.history import Alert, Message
 from lab.judges.received import heard_in
+from lab.judges.views import note_views
 from lab.monitoring import Alerting
 from lab.programs import ENDS_WITH_PARENT
 from lab.recordings.traces import save_traces
@@ -282,36 +282,30 @@ class Monitor:
         return {each.name for each in servers if members and each.host not in members} & reading.missing
 
     def _read_sidecars(self):
-        began, online, failed, statuses = time.time(), Counter(), Counter(), {}
-        leaders = Counter()
-        for server in self._cluster.servers:
+        began, views, servers = time.time(), {}, self._cluster.servers
+        for server in servers:
             sidecar = self._cluster.sidecars.get(server.id)
             view = sidecar and sidecar.view()
             if not view or "members" not in view:
                 continue
-            statuses[server.name] = view["health"]["status"]
-            leaders[view["node"]["leader"]] += 1
+            views[server.name] = view
             for member in view["members"]:
                 with suppress(DemoError):
-                    named = self.names[member["id"]] = self._cluster.by_address(member["address"])
-                    online[named.name] += member["state"] == "online"
-                    failed[named.name] += member["state"] in {"stalled", "offline"} and not member["removed"]
+                    self.names[member["id"]] = self._cluster.by_address(member["address"])
             self._note_checks(server.name, view["health"])
             self._note_writes(server.name, view["health"])
-            self._history.contradictions += [Span(text, began, began) for text in contradictions(view)]
-            self._history.denials += [Span(server.name, began, began)] * denies_writes(view)
-        healthy = frozenset(name for name, count in online.items() if count > len(statuses) / 2)
-        self._history.opinions.append((time.time(), healthy))
-        most = majority(len(self._cluster.servers))
-        self._history.blames += [Span(name, began, began) for name, count in failed.items() if count >= most]
+        leaders = Counter(view["node"]["leader"] for view in views.values())
         known = {None, *(each.name for each in self._history.leaders[-1:])}
         self._history.leaders += [
-            Span(each, began, began) for each in leaders.keys() - known if leaders[each] >= most
+            Span(each, began, began)
+            for each in leaders.keys() - known
+            if leaders[each] >= majority(len(servers))
         ]
-        polls = self._history.polls
-        if not polls or statuses != polls[-1].statuses:
-            self._timeline.note(f"health: {statuses}")
-        polls.append(Poll(began, time.time(), statuses))
+        names = {each.host: each.name for each in list(self._cluster.nodes.values())}
+        note_views(self._history, views, len(servers), names.get, Span("", began, time.time()))
+        *before, latest = (each.statuses for each in self._history.polls[-2:])
+        if before != [latest]:
+            self._timeline.note(f"health: {latest}")
 
     def _note_writes(self, name, health):
         effect, writes, failed = health.get("effect"), health.get("writes"), health.get("failed_writes") or {}

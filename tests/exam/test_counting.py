@@ -2,10 +2,11 @@
 
 import pytest
 
-from lab.judges.counting import CHURN, FLAPPING
+from lab.judges.counting import CHURN, FLAPPING, is_true
 from lab.judges.history import Alert, Message, Rule
 from lab.judges.judge import violations
 from lab.timeline import Span
+from lab.writer import Write
 from tests.exam import month
 from tests.exam.made_up_histories import END, broken, history
 
@@ -51,3 +52,12 @@ def test_an_alert_that_counts_events_can_be_needless(name, times, routine, is_ne
 def test_flapping_ends_when_the_next_failure_is_overdue(times, member, rest, may_fire):
     found = counted(FLAPPING, times, member=member, rests=[Span("rest", rest, END)])
     assert broken(found) == ([] if may_fire else [Rule.EVERYTHING_ENDS])
+
+
+@pytest.mark.parametrize("is_dead", [True, False])
+def test_the_outages_of_the_others_do_not_let_a_dead_member_flap(is_dead):
+    absence = Span("n2", 50, 200)
+    writes = [Write("", at, at + 1, acknowledged=at % 20 > 8) for at in range(50, 130)]
+    found = counted(FLAPPING, (), routine=False)
+    found.writes, found.absences, found.deaths = writes, [absence], [absence] * is_dead
+    assert is_true(found, found.alerts[0]) is not is_dead

@@ -1,0 +1,38 @@
+"""The rules about each answer of ``safe-to-restart``, whether or not anybody follows it."""
+
+from itertools import groupby
+from operator import attrgetter
+
+from lab.timeline import Span
+
+KNOWABLE = 16.0
+"""Seconds for which a voter must have stored nothing until no yes may rely on it."""
+_LATE_READING = 6.0
+"""Seconds until the readings of the logs show that a member stores entries, or that it has stopped."""
+_REPAIR = 30.0
+"""Seconds after its fault for which the restart of a server still counts as its repair."""
+
+
+def harmful_yeses(history):
+    """Yield each yes for a working voter while another one stores nothing, with the name of that one."""
+    for answer in (each for each in history.restart_answers if not each.reasons):
+        since, until = answer.at - KNOWABLE + _LATE_READING, answer.at + _LATE_READING
+        readings = [each for each in history.replication if since <= each.at <= until]
+        is_idle = any(each.overlaps(since, until) for each in history.without_clients)
+        absences = (each for each in history.absences if each.overlaps(answer.at - _REPAIR, answer.at))
+        if not readings or is_idle or answer.about in {each.name for each in absences}:
+            continue
+        missing = set.intersection(*(each.missing for each in readings)) - {answer.about}
+        if missing:
+            yield answer, min(missing)
+
+
+def refusals(answers, since):
+    """Return each time after ``since`` in which a sidecar refused the restart of one voter."""
+    question = attrgetter("asked", "about")
+    found = []
+    for _, same in groupby(sorted((each for each in answers if each.at >= since), key=question), question):
+        for is_refused, run in groupby(same, lambda each: bool(each.reasons)):
+            first, *_, last = [*run] * 2
+            found += [Span(first.reasons, first.at, last.at)] * is_refused
+    return found
