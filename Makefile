@@ -133,6 +133,10 @@ exam: $(SECURED) $(call conda,oldest nomad-1.6) ## Examine routine work and faul
 		$(if $(RESTART_TIME),--restart-time $(RESTART_TIME)) $(if $(WITHOUT_INHIBITION),--without-inhibition) \
 		$(if $(RECORDED),--recorded)
 
+.PHONY: record
+record: $(SECURED) build/raftnode ## Record a step of the examination for the replay (root): NAME=vault-majority-killed
+	$(PYTHON_BIN) -m tests.recordings "$(NAME)" --record $(if $(LOGS),--logs "$(LOGS)")
+
 .PHONY: mutants
 mutants: setup ## Plant small bugs in a module, and list those that its tests miss: MODULE=history/outages.py TESTS=...
 	@$(PYTHON_BIN) scripts/mutants.py "$(MODULE)" $(TESTS) $(ARGS)

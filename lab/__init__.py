@@ -15,5 +15,6 @@
 | ask what the example for Alertmanager inhibits | ``alertmanager_example`` |
 | get notifications without processes, with a driven clock | ``delivery`` |
 | judge what happened | ``judges`` |
+| record a run, and replay it | ``recordings`` |
 | list the releases, and get their files | ``releases``, ``commits`` |
 """

@@ -59,6 +59,10 @@ class Scrape(NamedTuple):
     """The members whose ``raft_cluster_peer`` is below 0."""
 
 
+Scrapes = dict[str, dict[int, Scrape | None]]
+"""The scrapes of each sidecar by their second. A failed scrape is None."""
+
+
 class Post(NamedTuple):
     """An alert that Alertmanager receives ``at`` a time."""
 
@@ -71,9 +75,9 @@ class Post(NamedTuple):
 
 @dataclass
 class Exports:
-    """The scrapes of each sidecar by their second, and all direct alerts. A failed scrape is None."""
+    """The scrapes of all sidecars, and their direct alerts."""
 
-    scrapes: dict[str, dict[int, Scrape | None]] = field(default_factory=lambda: defaultdict(dict))
+    scrapes: Scrapes = field(default_factory=lambda: defaultdict(dict))
     direct: list[Post] = field(default_factory=list)
 
     @property

@@ -79,6 +79,11 @@ class Prometheus:
         self._samples |= {(node, series): (now, weight) for series, weight in scrape.weights.items()}
         self._repaired_at[scrape.repair] = now
 
+    def remove(self, node: str) -> None:
+        """Stop to list a target. Its last samples stay in the ranges."""
+        self._down.discard(node)
+        self._targets[node] = Scrape(0, {})
+
     def evaluate(self, severity: Severity, now: float) -> Iterator[Post]:
         """Evaluate the group of the pages, or that of the tickets."""
         if now - self._recordings[-1][0] >= self._recording_interval:

@@ -2,16 +2,17 @@
 
 import random
 from collections import defaultdict
+from collections.abc import Iterable
 from itertools import product
 from typing import Final, NamedTuple
 
 from lab.delivery.alertmanager import Alertmanager
-from lab.delivery.exports import SCRAPE_INTERVAL, Exports
+from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Scrapes
 from lab.delivery.rules import EVALUATION_INTERVAL, Prometheus, RaisedAlert
 from lab.judges.belief import Heard
 from raft_exporter.health.checks.check import Severity
 
-_AFTERWARDS: Final = 400
+AFTERWARDS: Final = 400
 """Seconds for which the last scrape of each sidecar is repeated. All ranges and groups end in this time."""
 _PHASES: Final = {Severity.CRITICAL: 0, Severity.WARNING: 2}
 """Prometheus evaluates its groups at different times."""
@@ -50,20 +51,42 @@ class Delivery(NamedTuple):
     heard: list[Heard]
 
 
-def deliver(exports: Exports, setup: Setup = FASTEST, seed: int = 0) -> Delivery:
-    """Run Prometheus and Alertmanager. The seed chooses the scrapes that a slow Prometheus gets."""
-    until = max(max(times) for times in exports.scrapes.values()) + _AFTERWARDS
-    rng, scrapes, posts = random.Random(seed), defaultdict(list), defaultdict(list)
+def scraped(exports: Exports, setup: Setup, seed: int) -> tuple[Scrapes, int]:
+    """Return the scrapes that the Prometheus of a set-up gets, and the second at which they end."""
+    until = max(max(times) for times in exports.scrapes.values()) + AFTERWARDS
+    rng, scrapes = random.Random(seed), {}
     for node, recorded in exports.scrapes.items() if setup.scrape_interval else ():
         first, last = min(recorded) + rng.randrange(0, setup.scrape_interval, SCRAPE_INTERVAL), max(recorded)
-        for now in range(first, until, setup.scrape_interval):
-            scrapes[now].append((node, recorded[min(now, last)]))
-    for post in exports.direct if setup.direct else ():
+        scrapes[node] = {now: recorded[min(now, last)] for now in range(first, until, setup.scrape_interval)}
+    return scrapes, until
+
+
+def deliver(exports: Exports, setup: Setup = FASTEST, seed: int = 0) -> Delivery:
+    """Run Prometheus and Alertmanager. The seed chooses the scrapes that a slow Prometheus gets."""
+    scrapes, until = scraped(exports, setup, seed)
+    return _deliver(scrapes, exports.direct if setup.direct else (), setup.group_wait, range(until))
+
+
+def deliver_scrapes(scrapes: Scrapes) -> Delivery:
+    """Run Prometheus with exactly these scrapes, and Alertmanager with the shipped routes."""
+    times = [at for each in scrapes.values() for at in each]
+    return _deliver(scrapes, (), FASTEST.group_wait, range(min(times), max(times)))
+
+
+def _deliver(of_nodes: Scrapes, direct: Iterable[Post], group_wait: int, seconds: range) -> Delivery:
+    scrapes, posts = defaultdict(list), defaultdict(list)
+    for node, recorded in of_nodes.items():
+        for now, scrape in recorded.items():
+            scrapes[now].append((node, scrape))
+    removed = removals(of_nodes)
+    for post in direct:
         posts[post.at].append(post)
-    prometheus, alertmanager, heard = Prometheus(), Alertmanager(setup.group_wait), []
-    for now in range(until):
+    prometheus, alertmanager, heard = Prometheus(), Alertmanager(group_wait), []
+    for now in seconds:
         for node, scrape in scrapes[now]:
             prometheus.take(node, scrape, now)
+        for node in (node for node, at in removed.items() if at == now):
+            prometheus.remove(node)
         for severity, phase in _PHASES.items():
             if now % EVALUATION_INTERVAL == phase:
                 posts[now] += prometheus.evaluate(severity, now)
@@ -71,3 +94,9 @@ def deliver(exports: Exports, setup: Setup = FASTEST, seed: int = 0) -> Delivery
             alertmanager.take(post)
         heard += alertmanager.flush(now)
     return Delivery(prometheus.raised, heard)
+
+
+def removals(scrapes: Scrapes) -> dict[str, int]:
+    """Return when the series of each target end: two intervals after its last scrape."""
+    ends = {node: sorted(recorded)[-2:] for node, recorded in scrapes.items()}
+    return {node: times[-1] + 2 * (times[-1] - times[0]) for node, times in ends.items()}

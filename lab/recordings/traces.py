@@ -7,6 +7,7 @@ from lab.judges.history import History
 
 EVIDENCE = "evidence"
 """The folder with the copies of the sidecars' evidence logs."""
+_FILE = "traces.pickle"
 LINGER = 20.0
 """Seconds for which a recorded fault outlasts its notification, so that a later one is in time too."""
 AFTERWARDS = 45.0
@@ -27,8 +28,12 @@ def save_traces(home, history, hosts, prometheus):
         labels["instance"].rpartition(":")[0]: [(at, bool(value)) for at, value in samples]
         for labels, samples in prometheus.samples("up[3h]")
     }
-    (home / "traces.pickle").write_bytes(pickle.dumps(Traces(history, hosts, up)))
+    (home / _FILE).write_bytes(pickle.dumps(Traces(history, hosts, up)))
+
+
+def has_traces(home):
+    return (home / _FILE).exists()
 
 
 def load_traces(home):
-    return pickle.loads((home / "traces.pickle").read_bytes())
+    return pickle.loads((home / _FILE).read_bytes())

@@ -18,7 +18,7 @@ from lab.recordings import copying_sidecar
 from lab.recordings.traces import EVIDENCE
 from lab.servers import getting_started
 from lab.servers.sidecar import Sidecar
-from lab.servers.systems import SYSTEMS, server_class
+from lab.servers.systems import EXAMINED, server_class
 from lab.servers.transit import Transit
 from lab.timeline import Timeline
 from lab.waiting import PATIENCE, require, within
@@ -33,7 +33,7 @@ _CLONE_NEWNS = 0x20000
 
 def require_hosts(system, *, oldest=False):
     """Raise MissingError if this machine can't run a system with :func:`on_own_hosts`."""
-    (find_oldest if oldest else find)(SYSTEMS[system].program)
+    (find_oldest if oldest else find)(EXAMINED[system].program)
     for program in ("ip", "tc", "iptables", "setpriv"):
         find(program)
     require_disks()

@@ -180,6 +180,10 @@ class Server(RaftNode):
     def transfer_leadership(self, to: Server) -> None:
         """Let this leader step down, in favour of ``to`` if the system allows a choice."""
 
+    def source_flags(self) -> list[str]:
+        """Return the flags with which a sidecar without a configuration file finds the server."""
+        return ["--node", f"http://{self.local}:{self.api_port}"]
+
     def revoke_token(self, token: str) -> None:
         """Make a token of :meth:`make_token` invalid, in a system with ``tokens_expire``."""
         raise DemoError(f"{self.system} can't revoke a token")

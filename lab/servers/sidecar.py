@@ -126,7 +126,7 @@ def _with_restart_time(text, seconds):
 
 def _one_line(server):
     return [
-        *("--node", f"http://{server.local}:{server.api_port}"),
+        *server.source_flags(),
         *(("--node-token-file", str(server.token_path)) if server.variant.token else ()),
         *(("--restart-time", f"{server.variant.restart_time:g}s") if server.variant.restart_time else ()),
         *(() if server.reports_data_dir else ("--data-dir", str(server.data))),

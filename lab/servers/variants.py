@@ -135,6 +135,7 @@ _UNSUPPORTED = {
     },
     "consul": {"transit", "key-files"},
     "nomad": {"transit"},
+    "go": VARIANTS.keys() - {"one-line"},
 }
 """Without a token, some systems do not report their members. See docs/systems.md."""
 

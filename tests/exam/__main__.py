@@ -22,7 +22,7 @@ from lab.judges.history import RESTART_TIME, History, Step
 from lab.programs import MissingError, find
 from lab.recordings.traces import AFTERWARDS
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
-from lab.servers.systems import SYSTEMS
+from lab.servers.systems import EXAMINED
 from lab.servers.variants import VARIANTS, chosen_variant, variants_of
 from lab.timeline import Timeline
 from lab.writer import Writer
@@ -188,7 +188,7 @@ def _exit_if_impossible(system, shape, against):
 
 
 @click.command(help=__doc__)
-@click.option("--system", type=click.Choice(list(SYSTEMS)), default="openbao", show_default=True)
+@click.option("--system", type=click.Choice(list(EXAMINED)), default="openbao", show_default=True)
 @click.option("--seed", default=1, show_default=True, help="Chooses the shape, the steps and the servers.")
 @click.option("--seconds", default=900, show_default=True, help="No step begins after this time.")
 @click.option("--variant", type=click.Choice(list(VARIANTS)), help="Default: the first that the system has.")

@@ -89,6 +89,11 @@ def _rqlite(server, answer, _):
     answer.version = found["build"]["version"]
 
 
+def _go(server, answer, _):
+    found = _get(server, "/stats")
+    _take_stats(answer, found, found["leader_address"])
+
+
 def _vault(server, answer, serves):
     """Its API names a leader that Raft has lost. So role, leader and term count only while it ``serves``."""
     seal = _get(server, "/v1/sys/seal-status")
@@ -125,4 +130,11 @@ def _data_bytes(server):
     return sum(each.stat().st_size for each in server.data.rglob("*") if each.is_file())
 
 
-_SYSTEMS = {"consul": _consul, "nomad": _nomad, "rqlite": _rqlite, "vault": _vault, "openbao": _vault}
+_SYSTEMS = {
+    "consul": _consul,
+    "nomad": _nomad,
+    "rqlite": _rqlite,
+    "vault": _vault,
+    "openbao": _vault,
+    "go": _go,
+}

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from prometheus_client.parser import text_string_to_metric_families
 
+from generators.reference.metrics import OF_GO_SERVICE
 from lab.timeline import Span
 from raft_exporter.sources.node_api.adapter import Condition
 from tests.exam import answers
@@ -63,7 +64,7 @@ class Comparison:
         """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         found = {}
-        for name, condition in adapter_of(system).exports.items():
+        for name, condition in (OF_GO_SERVICE if system == "go" else adapter_of(system).exports).items():
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
             values = [value for each in now.scrapes.values() for _, value in each.of(series)]
             is_zero_without_source = series.endswith(("_total", "_count")) and series != _BLOCKED

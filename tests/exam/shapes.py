@@ -7,7 +7,7 @@ import msgspec
 from msgspec.structs import asdict, replace
 
 from lab.guide import GUIDE
-from lab.servers.systems import OLDEST, SYSTEMS, server_class
+from lab.servers.systems import EXAMINED, OLDEST, server_class
 from lab.servers.variants import VARIANTS
 from tests.exam import steps
 
@@ -38,7 +38,7 @@ class Shape(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 def usual(system):
     """Return three voters of the newest version, with the default autopilot."""
-    return Shape(cleanup=SYSTEMS[system].removes_dead_servers)
+    return Shape(cleanup=EXAMINED[system].removes_dead_servers)
 
 
 @cache
@@ -49,7 +49,7 @@ def possible(system, variant, shape):
 
 def allowing(system, variant, names, **given):
     """Return the shapes that allow all these steps. A more likely one is listed several times."""
-    kind = SYSTEMS[system]
+    kind = EXAMINED[system]
     choices = {
         "oldest": (False, True) if system in OLDEST else (False,),
         "voters": _VOTERS if VARIANTS[variant].three_voters else (VARIANTS[variant].voters,),

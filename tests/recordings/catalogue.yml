@@ -159,3 +159,15 @@ nomad-snapshot-restore:
 nomad-large-packets-lost:
   story: The network loses large packets.
   has: write_probe=1
+
+go-follower-killed:
+  story: A follower of a Go service is killed.
+go-majority-killed:
+  story: The leader and a follower of a Go service are killed.
+go-leader-frozen:
+  story: The leader of five nodes of a Go service is frozen.
+  has: voters=5
+go-leader-disk-hangs:
+  story: The disk of a Go service's leader hangs.
+go-raft-ports-cut:
+  story: No node of a Go service can reach the Raft port of another one.

@@ -4,6 +4,7 @@ import subprocess
 import sys
 import zlib
 
+from lab.servers.variants import variants_of
 from tests.exam import shapes
 
 
@@ -12,7 +13,7 @@ def examination_of(entry):
     usual = f"{shapes.usual(entry.system)},scrape_interval=5"
     return [
         *(f"--system={entry.system}", f"--steps={entry.step}", f"--shape={usual},{entry.has}"),
-        f"--variant={entry.variant or 'getting-started'}",
+        f"--variant={entry.variant or variants_of(entry.system)[0]}",
         f"--seed={zlib.crc32(entry.name.encode()) % 1000}",
     ]
 

@@ -5,10 +5,9 @@ import random
 import pytest
 
 from lab.delivery.exports import Scrape, Series, Texts
-from lab.delivery.rules import Prometheus
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import Severity
+from tests.rules.model import as_the_model_expects
 from tests.rules.scenario import Scenario, other
 
 NEVER = 10**6
@@ -121,30 +120,3 @@ def test_the_model_keeps_alerts_through_lost_scrapes_as_long_as_promtool(run):
     restarted = Scrape(int(max(Witness)), {})
     seen = {at: failing if at < 50 else None if at < 500 else restarted for at in times}
     run(as_the_model_expects({"n1": seen}, times))
-
-
-def as_the_model_expects(scrapes, times):
-    """Return a scenario with these scrapes that expects the alerts of the model."""
-    scenario, model = Scenario(step=times.step), Prometheus(recording_interval=times.step)
-    for node, seen in scrapes.items():
-        target = {"instance": node}
-        scenario.add("up", target, {at: each is not None for at, each in seen.items()})
-        witness = {at: each and each.witness for at, each in seen.items()}
-        scenario.add("raft_cluster_witness", target | {"raft_peer": node}, witness)
-        scenario.add("raft_cluster_repair", target, {at: each and each.repair for at, each in seen.items()})
-        for series in sorted({series for each in filter(None, seen.values()) for series in each.weights}):
-            labels = target | {"raft_check": series.check, "raft_resolution": series.texts.resolution}
-            labels["raft_peer"] = series.peer
-            scenario.add(
-                "raft_cluster_alert",
-                labels,
-                {at: each and each.weights.get(series) for at, each in seen.items()},
-            )
-    for now in times:
-        for node, seen in scrapes.items():
-            model.take(node, seen[now], now)
-        for severity in Severity:
-            list(model.evaluate(severity, now))
-        firing = {f'{{check="{each.check.name}"}}': 1 for each in model.raised if each.ended > now}
-        scenario.query(now, 'group by (check) (ALERTS{check!="", severity!="info"})', firing)
-    return scenario
