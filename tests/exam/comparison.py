@@ -7,6 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from prometheus_client.parser import text_string_to_metric_families
 
 from generators.reference.metrics import OF_GO_SERVICE
+from lab.servers.go_service import GoServer
 from lab.timeline import Span
 from raft_exporter.sources.node_api.adapter import Condition
 from tests.exam import answers
@@ -27,6 +28,7 @@ class Comparison:
 
     def __init__(self, cluster, history):
         self._cluster, self._history = cluster, history
+        self._is_go = cluster.kind is GoServer
         self._calm = Moment({}, {})
         self._reported = set()
         self._with_value = set() if cluster.variant.tls else {_CERTIFICATE}
@@ -56,7 +58,7 @@ class Comparison:
         found = self._undocumented(now) if is_calm else {}
         for name, host in hosts.items():
             if host in now.scrapes:
-                sentences = untrue(Look(host, before, now, self._calm, impaired, is_calm))
+                sentences = untrue(Look(host, before, now, self._calm, impaired, is_calm, self._is_go))
                 found |= {(name, key): f"sidecar of {name}: {text}" for key, text in sentences.items()}
         return found
 
@@ -64,7 +66,7 @@ class Comparison:
         """Return the metrics that contradict the column "systems" of docs/metrics.md."""
         variant, system = self._cluster.variant, self._cluster.kind.system
         found = {}
-        for name, condition in (OF_GO_SERVICE if system == "go" else adapter_of(system).exports).items():
+        for name, condition in (OF_GO_SERVICE if self._is_go else adapter_of(system).exports).items():
             series = f"{name}_count" if name.endswith("_duration_seconds") else name
             values = [value for each in now.scrapes.values() for _, value in each.of(series)]
             is_zero_without_source = series.endswith(("_total", "_count")) and series != _BLOCKED

@@ -94,6 +94,7 @@ class Look:
     """Since when the examination stops or impairs each host."""
     is_calm: bool = True
     """No fault lasts."""
+    has_observer: bool = False
 
     @property
     def scrape(self):
@@ -174,7 +175,8 @@ COMPARISONS |= {
     "raft_node_operation_p99_seconds": _while_it_runs(lambda *_: (0, inf)),
     "raft_node_thread_saturation": _while_it_runs(lambda *_: (0, 1)),
     "raft_configuration_index": lambda look, *_: (1, look.between("last_log_index")[1]),
-    "raft_peer_heartbeat_failures_total": lambda *_: 0,  # only the observer counts them
+    # Only the observer counts them, and no server has a second count.
+    "raft_peer_heartbeat_failures_total": lambda look, *_: None if look.has_observer else 0,
 }
 
 

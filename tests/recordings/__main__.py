@@ -13,6 +13,7 @@ from lab.recordings.recording import load
 from lab.recordings.replay import replay
 from lab.recordings.traces import has_traces, load_traces
 from lab.recordings.variations import with_restart, without_write_probe
+from lab.writer import BLOCKED
 from tests.recordings.catalogue import CATALOGUE
 from tests.recordings.run import run
 
@@ -44,13 +45,14 @@ def main(*, name, record, logs, restart, lose_databases, hide_write_probe):
     recording = without_write_probe(recording) if hide_write_probe else recording
     history = rating.history_of(recording, replay(recording))
     violations = rating.violations(history, recording)
+    pauses = (each for each in history.blocked() if each.ended - each.began >= BLOCKED)
     lines = [
         *((each.began, f"FAULT {each.name}") for each in history.faults),
         *(
             (each.began, f"{each.name} is away for {each.ended - each.began:.0f} s")
             for each in history.absences
         ),
-        *((each.began, f"writes pause for {each.ended - each.began:.0f} s") for each in history.blocked()),
+        *((each.began, f"writes pause for {each.ended - each.began:.0f} s") for each in pauses),
         *((each.at, f"REAL RUN {each.name}") for each in first_messages(real)),
         *((each.at, f"REAL RUN {each.name} is resolved") for each in real if not each.firing),
         *((each.at, f"SENT {each}") for each in history.heard),
