@@ -16,6 +16,7 @@ class Entry(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     name: str
     story: str
+    steps: str = ""
     variant: str = ""
     has: str = ""
     quick: bool = False
@@ -26,8 +27,8 @@ class Entry(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return self.name.partition("-")[0]
 
     @property
-    def step(self):
-        return self.name.partition("-")[2]
+    def all_steps(self):
+        return self.steps or self.name.partition("-")[2]
 
     @property
     def file(self):

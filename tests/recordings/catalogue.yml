@@ -1,4 +1,4 @@
-# The recordings. A name is a system, and a step of the examination.
+# The recordings. A name is a system, and a step of the examination unless `steps` lists several.
 # `has` lists what differs from three voters, the default autopilot and a scrape every 5 s, as in SHAPE.
 # docs/development/recordings.md describes `variant` and `wrong`.
 

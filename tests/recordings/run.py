@@ -12,7 +12,7 @@ def examination_of(entry):
     """Return the options of the examination for an entry of the catalogue."""
     usual = f"{shapes.usual(entry.system)},scrape_interval=5"
     return [
-        *(f"--system={entry.system}", f"--steps={entry.step}", f"--shape={usual},{entry.has}"),
+        *(f"--system={entry.system}", f"--steps={entry.all_steps}", f"--shape={usual},{entry.has}"),
         f"--variant={entry.variant or variants_of(entry.system)[0]}",
         f"--seed={zlib.crc32(entry.name.encode()) % 1000}",
     ]
