@@ -29,7 +29,7 @@ def return_advice(sidecars: SidecarChoice, names: Sequence[str]) -> dict[str, Re
             for system, view in views.items()
         }
     except UnknownMemberError as error:  # the autopilot removes a server that is away, and it can join again
-        raise ClientError(str(error)) from error
+        raise ClientError(f"a server has left the cluster, or its name is wrong: {error}") from error
 
 
 def _advice(servers: Sequence[RestartedServer], view: ClusterView) -> RestartAdvice:
@@ -40,7 +40,7 @@ def _advice(servers: Sequence[RestartedServer], view: ClusterView) -> RestartAdv
     voters, expected = view.quorum.voters or 0, view.quorum.expected_voters or 0
     if voters < expected:  # a server that has joined again does not vote at first
         missing.append(f"The cluster has {voters} of {expected} expected voters.")
-    repairs = [f"{each.name} needs a repair. Run raft-exporter health." for each in answers if each.repair]
+    repairs = [f"{each.name} {_fault(each)}. Run raft-exporter health." for each in answers if each.repair]
     reasons = missing or repairs or [reason for each in answers for reason in each.reasons]
     return RestartAdvice(
         id="",
@@ -51,6 +51,10 @@ def _advice(servers: Sequence[RestartedServer], view: ClusterView) -> RestartAdv
         away_seconds=None,
         needs_write=not missing and any(each.needs_write for each in answers),
     )
+
+
+def _fault(advice: RestartAdvice) -> str:
+    return "is missing its data volume" if advice.only_lacks_volume else "needs a repair"
 
 
 def _why_not_back(view: ClusterView, peer: str) -> Iterator[str]:

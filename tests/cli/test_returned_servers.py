@@ -53,9 +53,10 @@ def test_a_server_is_not_back_although_its_restart_gets_a_yes(sidecar, fields, r
     ("facts", "reason"),
     [
         ({"repair": True}, "n1 needs a repair."),
+        ({"repair": True, "only_lacks_volume": True}, "n1 is missing its data volume."),
         ({"safe": False, "reasons": ("Data is lost.",)}, "Data is lost."),
     ],
-    ids=["repair", "refusal"],
+    ids=["repair", "volume", "refusal"],
 )
 def test_a_server_that_runs_is_not_back_if_it_could_not_simply_restart_again(
     sidecar, monkeypatch, facts, reason
@@ -79,6 +80,12 @@ def test_it_waits_for_a_server_that_the_sidecar_has_forgotten(sidecar, clock, re
     sidecar.view = cluster(member("n1"), member("n2"))
     clock.at = [(returns_after, lambda: with_n3(sidecar))]
     assert (run(*BACK, "--wait", "20s").exit_code, clock.now - 100.0) == (code, waited)
+
+
+def test_a_server_that_has_left_the_cluster_is_not_just_called_a_wrong_name(sidecar):
+    sidecar.view = cluster(member("n1"), member("n2"))
+    result = run(*BACK)
+    assert (result.exit_code, "a server has left the cluster" in result.stderr) == (1, True)
 
 
 def test_a_server_that_exits_some_seconds_after_its_start_is_not_back(sidecar, clock):

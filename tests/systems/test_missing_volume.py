@@ -90,7 +90,7 @@ class Site:
 
     def repair(self, host):
         """Follow the runbook for a server that has joined the cluster without its volume."""
-        host.run("raft-exporter maintenance start --wait 150s")
+        host.run("raft-exporter maintenance start --wait 150s --for 15m")
         for block in recipe("If a data volume is missing", "alerts"):
             host.run(block.replace("vault", self.system))
         host.run(f"systemctl start {self.system}")

@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import State
 from raft_exporter.health.advice.restart_question import RestartQuestion
-from raft_exporter.health.advice.restart_quorum import quorum_remains
+from raft_exporter.health.advice.restart_quorum import REPAIR_FIRST, quorum_remains
 from raft_exporter.health.checks.causes import of_failure
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.connections import LOOPBACK
@@ -33,7 +33,6 @@ _CANT_COME_BACK: Final = (
 """Each sign that a server could not come back, with the check and the cause of its ticket."""
 _SOURCES_OF_LEADER: Final = "node", "observer", "telemetry"
 _OR_DOCTOR: Final = "After an election, this ends by itself. If it lasts, run raft-exporter doctor."
-_REPAIR_FIRST: Final = "Repair that first: raft-exporter health shows how."
 _FIND_CAUSE: Final = "Find the cause first: run raft-exporter doctor."
 
 
@@ -77,7 +76,7 @@ def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
         about = TemplateContext.of(
             asked.state.members, asked.state.name_of, asked.health.sidecar, asked.without_volume
         )
-        reason = about.text(f"{VOLUME_MISSING.summary} {_REPAIR_FIRST} {ACCEPT_VOLUME}")
+        reason = about.text(f"{VOLUME_MISSING.summary} {REPAIR_FIRST} {ACCEPT_VOLUME}")
         yield for_system(reason, asked.health.sidecar.instance)
 
 
@@ -189,7 +188,7 @@ def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
     )
     writes = asked.verdict.writes
     if forbidding := next(filter(_forbids_other_restarts, problems), None):
-        yield f"{asked.worded(forbidding).title} {_REPAIR_FIRST}"
+        yield f"{asked.worded(forbidding).title} {REPAIR_FIRST}"
     elif writes.probes.fail:
         yield f"Writes fail through most servers. {_FIND_CAUSE}"
     elif writes.probes.suspected_since is not None:
@@ -213,7 +212,7 @@ def _writes_work(asked: RestartQuestion) -> Iterator[str]:
     elif not verdict.writes.work:
         yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
     elif verdict.writes.may_stop:
-        yield f"{WriteEffect.MAY_STOP} {_REPAIR_FIRST}"
+        yield f"{WriteEffect.MAY_STOP} {REPAIR_FIRST}"
 
 
 def never_sees_leader(asked: RestartQuestion) -> bool:

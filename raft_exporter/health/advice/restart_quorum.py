@@ -19,6 +19,7 @@ from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.dropouts import AFTER_RESTART, has_dropped_out, probations
 from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
 
+REPAIR_FIRST: Final = "Repair that first: raft-exporter health shows how."
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
 _UNTRUSTED: Final = signs_of(Failure.UNTRUSTED_CERTIFICATE)
 _RETURNING: Final = frozenset({Absence.RECOVERING, Absence.CATCHING_UP})
@@ -137,10 +138,14 @@ def _without_proof(asked: RestartQuestion, doubted: Collection[str]) -> dict[str
     """Return the voters that lack a proof, except those that are ``doubted`` anyway."""
     proofs = VoterProofs(asked)
     lacking = {peer: lack for peer, lack in proofs.lacking.items() if peer not in doubted}
-    return {
-        peer: _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE, has_step=True)
-        for peer, lack in lacking.items()
-    }
+    outage = next((each for each in asked.verdict.problems if each.blocks_writes), None)
+
+    def doubt(lack: Lack) -> _Doubt:
+        if lack is Lack.WRITE and outage is not None:  # the cluster is not idle: no client can write
+            return _Doubt(f"{asked.worded(outage).title} {REPAIR_FIRST}", has_step=True)
+        return _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE, has_step=True)
+
+    return {peer: doubt(lack) for peer, lack in lacking.items()}
 
 
 def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:

@@ -43,6 +43,16 @@ def test_a_yes_says_that_the_sidecar_of_the_server_cannot_read_its_snapshots():
     assert not cluster.advice("n2", "n3").unchecked
 
 
+def test_a_cluster_that_no_client_can_write_to_is_not_called_idle():
+    cluster = idle(serving()).configure(api_sign=Sign.EXPIRED, profile=profile_of("vault")).run(20)
+    for peer in ("n1", "n2"):
+        advice = cluster.advice("n3", peer)
+        assert (advice.safe, advice.needs_write) == (False, False)
+        assert advice.reasons[0].startswith(
+            "Writes are blocked. Most servers have an expired certificate. Repair"
+        )
+
+
 def test_an_idle_cluster_needs_one_write():
     cluster = idle(serving())
     advice = cluster.advice("n1", "n2")
