@@ -244,7 +244,7 @@ def test_overrides_can_be_set_and_cleared_with_the_mouse(victim, other_sidecar, 
 
 def test_a_maintenance_ends_when_the_node_is_back(cluster, victim, page):
     row(page, victim).get_by_role("button").click()
-    expect(page.locator("#restart")).to_have_text(f"{victim} can be restarted now.")
+    expect(page.locator("#restart")).to_contain_text(f"{victim} can be restarted now. This assumes that ")
     page.get_by_label("State").select_option("maintenance")
     page.get_by_label("Reason").fill("upgrade")
     page.get_by_label("Your name").fill("ann")
