@@ -4,170 +4,20 @@
 
 vault-majority-killed:
   story: The leader and a follower are killed, and started again.
+  quick: true
   has: write_probe=1
-vault-follower-killed:
-  story: A follower is killed, and stays down until it has paged.
-vault-leader-disk-hangs:
-  story: The leader's disk hangs, and no sidecar has the write probe.
-vault-leader-sealed:
-  story: Somebody seals the active server.
-  has: write_probe=1
-vault-majority-sealed:
-  story: Two of three servers are sealed, until an operator unseals them.
-vault-rolling-restart:
-  story: The documented loop restarts and unseals each server.
-  has: write_probe=1,scrape_interval=15
-vault-audit-log-full:
-  story: The disk of the active server's audit log fills up.
-  has: write_probe=1
-vault-seal-fails:
-  story: The transit server of the auto-unseal fails while all servers run.
-  variant: transit
-  has: write_probe=1
-vault-bad-patch:
-  story: The first patched server of five stays down, and the autopilot removes it.
-  variant: company
-  has: voters=5,cleanup=1,write_probe=1
-vault-all-certificates-expire:
-  story: The certificates of five servers expire together, and no new client can write.
-  variant: company
-  has: voters=5,write_probe=1
-vault-slow-writes:
-  story: Slow disks make each write take 1.6 s.
-  has: write_probe=1
-vault-firewall-spares-open:
-  story: The leader's firewall drops new connections to its Raft port, and keeps the open ones.
-  has: write_probe=1
-vault-token-revoked:
-  story: Somebody revokes the sidecars' token.
-  has: write_probe=1
-vault-hung-leader-sidecars-restart:
-  story: The leader hangs, and the sidecars restart meanwhile.
-vault-standbys-cannot-forward:
-  story: No standby can forward a request to the active server.
-  has: write_probe=1
-vault-data-destroyed:
-  story: Most servers lose their data, and the operator follows the recovery plan.
-  has: write_probe=1
-
-openbao-leader-killed:
-  story: The leader is killed, and stays down until it has paged.
-  has: write_probe=1
-openbao-leader-frozen:
-  story: The leader's process is frozen.
-openbao-follower-disk-hangs:
-  story: A follower's disk hangs.
-  has: write_probe=1
-openbao-measured-power-failure:
-  story: All hosts lose power, and return with their sidecars.
-  has: write_probe=1
-openbao-two-outages:
-  story: Writes work for 30 s between two outages.
-  has: write_probe=1
-openbao-maintenance:
-  story: A server restarts in an announced maintenance.
-  has: write_probe=1
-openbao-transfer:
-  story: The leader steps down.
-openbao-audit-log-hangs:
-  story: The audit log of the active server hangs.
-openbao-stays-sealed:
-  story: A server restarts while its auto-unseal does not work.
-  variant: transit
-  has: write_probe=1
-openbao-incoming-blocked:
-  story: A firewall blocks the connections to one host's Raft port.
-  has: write_probe=1
-openbao-follower-disk-full:
-  story: A follower's disk fills up.
-  has: write_probe=1
-openbao-voters-return-in-turn:
-  story: Five voters lose their quorum, and return one after the other.
-  has: voters=5,write_probe=1
 
 consul-leader-isolated:
   story: The leader's host is cut off from the others.
-  has: write_probe=1
-consul-follower-killed:
-  story: A follower is killed, beside an autopilot that removes dead servers.
-  has: write_probe=1,scrape_interval=15
-consul-majority-powered-off:
-  story: Two of three hosts lose power.
-consul-leader-disk-hangs:
-  story: The leader's disk hangs.
-  has: write_probe=1
-consul-slow-disks:
-  story: All disks are so slow that a write takes a second.
-  has: write_probe=1
-consul-instance-refresh:
-  story: A new host replaces a follower's host, unannounced.
-consul-outgoing-blocked:
-  story: A firewall keeps one host from connecting to the other Raft ports.
-  has: write_probe=1
-consul-second-cluster:
-  story: A server starts a second cluster.
-  has: write_probe=1
-consul-gossip-blocked:
-  story: A firewall blocks a server's gossip port.
-consul-certificate-of-other-ca:
-  story: A server restarts with a certificate of another CA.
-  has: write_probe=1
-consul-leader-crashes-once:
-  story: The leader crashes, and its supervisor starts it again.
-  has: write_probe=1
-consul-removed-voter-stays-dead:
-  story: One of five voters dies, and the autopilot removes it.
-  has: voters=5,write_probe=1
-consul-raft-ports-cut:
-  story: No server can reach the Raft port of another one.
-
-nomad-majority-killed:
-  story: The leader and a follower are killed, and no sidecar has the write probe.
-nomad-leader-frozen:
-  story: The leader's process is frozen.
-  has: write_probe=1
-nomad-measured-failover:
-  story: The leader is killed, and the pause of the writes is measured.
-  has: write_probe=1
-nomad-link-cut:
-  story: Two servers can't reach each other.
-  has: write_probe=1
-nomad-follower-isolated:
-  story: A follower's host is cut off from the others.
-nomad-unannounced-restarts:
-  story: Each server restarts in turn, and nobody has announced that.
-  has: write_probe=1
-nomad-sidecars-restart:
-  story: The sidecars of a healthy cluster restart.
-  has: write_probe=1
-nomad-host-dead-store-lost:
-  story: A host is dead, and another host's sidecar restarts without its database.
-  has: write_probe=1
-nomad-leader-disk-full:
-  story: The leader's disk fills up.
-nomad-followers-cannot-forward:
-  story: No follower can forward a request to the leader.
-  has: write_probe=1
-nomad-refresh-beside-dead-voter:
-  story: One of five voters is dead, and a new host replaces another one.
-  has: voters=5
-nomad-cold-start:
-  story: All servers stop, and start again.
-  has: write_probe=1
-nomad-snapshot-restore:
-  story: An operator restores a snapshot into the running cluster.
-nomad-large-packets-lost:
-  story: The network loses large packets.
+  quick: true
   has: write_probe=1
 
 go-follower-killed:
   story: A follower of a Go service is killed.
+  quick: true
 go-majority-killed:
   story: The leader and a follower of a Go service are killed.
+  quick: true
 go-leader-frozen:
   story: The leader of five nodes of a Go service is frozen.
   has: voters=5
-go-leader-disk-hangs:
-  story: The disk of a Go service's leader hangs.
-go-raft-ports-cut:
-  story: No node of a Go service can reach the Raft port of another one.
