@@ -27,7 +27,10 @@ def as_the_model_expects(scrapes, times):
     scenario, model = Scenario(step=times.step), Prometheus(recording_interval=times.step)
     for node, seen in scrapes.items():
         _add_target(scenario, node, seen, max(seen) + times.step)
-    query = f'group by ({", ".join(_LABELS)}) (ALERTS{{check!="", severity!="info"}})'
+    alerts = 'ALERTS{check!="", severity!="info"}'
+    for name in _LABELS:  # if the template of a label gives an empty text, ALERTS has the template itself
+        alerts = f'label_replace({alerts}, "{name}", "", "{name}", "[{{].*")'
+    query = f"group by ({', '.join(_LABELS)}) ({alerts})"
     for now in times:
         for node, seen in scrapes.items():
             if now in seen:
