@@ -137,7 +137,6 @@ LONG_INCIDENTS = {
 """The seed of each, and the faults that it must still have."""
 KNOWN = {
     980156: [Invariant.TOO_HOPEFUL],
-    1080225: [Invariant.TOO_HOPEFUL],
     1030565: [Invariant.UNTRUE_MESSAGE],
     980249: [Invariant.WRONG_START],
     980318: [Invariant.WRONG_START],
@@ -146,6 +145,8 @@ KNOWN = {
     660886: [Invariant.DISAGREEMENT] * 2,
     # A suspicion covers no proven page, so the page about a risk comes beside it.
     1030035: [Invariant.SECOND_NOTIFICATION],
+    # RaftQuorumLost inhibits the page about one voter for so long that the page about two overtakes it.
+    1080225: [Invariant.SECOND_NOTIFICATION],
     # A sidecar that was paused keeps RaftQuorumLost open, which inhibits that page until after the repair.
     970124: [Invariant.UNTRUE_MESSAGE, Invariant.LATE_NOTIFICATION],
 }
