@@ -136,7 +136,6 @@ LONG_INCIDENTS = {
 }
 """The seed of each, and the faults that it must still have."""
 KNOWN = {
-    980156: [Invariant.TOO_HOPEFUL],
     1030565: [Invariant.UNTRUE_MESSAGE],
     980249: [Invariant.WRONG_START],
     980318: [Invariant.WRONG_START],
