@@ -21,6 +21,8 @@ class Tasks:
 
     def __init__(self) -> None:
         self._running: set[asyncio.Task[None]] = set()
+        self._cancelled: set[asyncio.Task[None]] = set()
+        """``Task.cancelling`` can't tell this, because a timeout within a task cancels it too."""
 
     def start(self, name: str, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
         """Run ``work`` until it returns or is cancelled. After an error, log it and run ``work`` again."""
@@ -29,11 +31,12 @@ class Tasks:
         task.add_done_callback(self._running.discard)
         return task
 
-    def cancel(self) -> set[asyncio.Task[None]]:
-        """Cancel all tasks. Return those that have not ended yet."""
-        for task in self._running:
-            if not task.cancelling():  # cancelling a task twice would interrupt its clean-up
-                task.cancel()
+    def cancel(self, *chosen: asyncio.Task[None]) -> set[asyncio.Task[None]]:
+        """Cancel the ``chosen`` tasks, or all. Return all tasks that have not ended yet."""
+        ending = set(chosen or self._running)
+        for task in ending - self._cancelled:  # cancelling a task twice would interrupt its clean-up
+            task.cancel()
+        self._cancelled = (self._cancelled | ending) & self._running
         return set(self._running)
 
     async def close(self) -> None:

@@ -57,7 +57,7 @@ class PerMember[Place, W: Worker]:
         for peer, (place, _, task) in list(self._active.items()):
             if wanted.get(peer) != place:
                 del self._active[peer]
-                task.cancel()
+                self._tasks.cancel(task)
         for peer, place in wanted.items():
             if peer not in self._active:
                 worker = self._make(peer, place)

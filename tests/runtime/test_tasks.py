@@ -2,6 +2,7 @@
 
 import ast
 import asyncio
+import contextlib
 from unittest.mock import AsyncMock
 
 import pytest
@@ -10,6 +11,7 @@ from raft_exporter.runtime import tasks as module
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import Tasks, start_once
 from tests.package_files import PACKAGE, modules
+from tests.waiting import until
 
 
 @pytest.fixture(autouse=True)
@@ -60,7 +62,7 @@ async def test_close_does_not_interrupt_the_clean_up_of_a_cancelled_task():
     tasks = Tasks()
     task = tasks.start("work", work)
     await asyncio.sleep(0)
-    task.cancel()
+    tasks.cancel(task)
     await asyncio.sleep(0)
     asyncio.get_running_loop().call_soon(allowed.set)
     await tasks.close()
@@ -83,3 +85,21 @@ def test_no_other_module_starts_a_task():
         if starts & {getattr(node, field, None) for field in ("attr", "id", "name")}
     }
     assert found == {"runtime/tasks.py"}
+
+
+async def test_a_task_is_cancelled_even_if_its_own_timeout_has_just_expired():
+    tasks, timeouts = Tasks(), []
+
+    async def work():
+        while True:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(None) as timeout:
+                    timeouts.append(timeout)
+                    await asyncio.Event().wait()
+
+    task, loop = tasks.start("work", work), asyncio.get_running_loop()
+    await until(lambda: timeouts)
+    timeouts[0].reschedule(loop.time())
+    loop.call_soon(tasks.cancel)
+    await until(lambda: task.done() or len(timeouts) > 1)
+    assert task.cancelled()
