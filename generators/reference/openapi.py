@@ -258,7 +258,7 @@ def _paths() -> _Json:
         "/api/v1/accept-loss": {
             "get": _get("Which other sidecars lack the last acceptance.", _json(_ref("AcceptanceState"))),
             "post": _operation(
-                "Accept the open loss of data, or announce one.",
+                "Accept the open loss of data or a missing volume, or announce a loss of data.",
                 _json(_ref("LossAccepted")),
                 *(400, 408, 409, 413, 415),
                 security=_CHANGING,
@@ -309,6 +309,8 @@ def _schemas() -> _Json:
     wanted = named["WantedOverride"]["properties"]
     wanted |= {"state": {"type": "string", "enum": list(FORCED)}, "reason": _TEXT, "author": _TEXT}
     named["WantedAcceptance"]["properties"] |= {"reason": _TEXT, "author": _TEXT}
+    both = {name: {"const": True} for name in ("announce", "volume")}
+    named["WantedAcceptance"]["not"] = {"properties": both, "required": [*both]}
     return named
 
 

@@ -107,7 +107,7 @@ def test_a_changed_password_is_named_and_the_browser_is_not_asked_again(browser)
 def test_a_stranger_gets_a_readable_page_with_the_ways_out(browser, monkeypatch):
     monkeypatch.setattr(BaseRequest, "remote", "10.9.9.9")
     sidecar = FakeSidecar()
-    sidecar.access.members = MemberHosts(dict)
+    sidecar.access.members = MemberHosts(dict, lambda _: False)
     with sidecar, browser.new_context() as context:
         page = context.new_page()
         assert page.goto(sidecar.url).status == 403
