@@ -8,7 +8,7 @@ from lab.timeline import Span
 KNOWABLE = 16.0
 """Seconds for which a voter must have stored nothing until no yes may rely on it."""
 _LATE_READING = 6.0
-"""Seconds until the readings of the logs show that a member stores entries, or that it has stopped."""
+"""Seconds until the readings of the logs show that a member stores entries again."""
 _REPAIR = 30.0
 """Seconds after its fault for which the restart of a server still counts as its repair."""
 
@@ -16,7 +16,7 @@ _REPAIR = 30.0
 def harmful_yeses(history):
     """Yield each yes for a working voter while another one stores nothing, with the name of that one."""
     for answer in (each for each in history.restart_answers if not each.reasons):
-        since, until = answer.at - KNOWABLE + _LATE_READING, answer.at + _LATE_READING
+        since, until = answer.at - KNOWABLE, answer.at + _LATE_READING
         readings = [each for each in history.replication if since <= each.at <= until]
         is_idle = any(each.overlaps(since, until) for each in history.without_clients)
         absences = (each for each in history.absences if each.overlaps(answer.at - _REPAIR, answer.at))

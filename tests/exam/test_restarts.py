@@ -15,7 +15,7 @@ MEMBERS = {"n1", "n2", "n3"}
         pytest.param(150, "n1", "", True, id="a yes beside a dead voter"),
         pytest.param(150, "n1", "No.", False, id="a no"),
         pytest.param(150, "n3", "", False, id="its repair"),
-        pytest.param(105, "n1", "", False, id="too early to know"),
+        pytest.param(112, "n1", "", False, id="too early to know"),
         pytest.param(198, "n1", "", False, id="it has just returned"),
     ],
 )
