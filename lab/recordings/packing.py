@@ -14,6 +14,7 @@ from lab.recordings.recording import Arrived, Process, Recording
 from lab.recordings.traces import EVIDENCE, load_traces
 from raft_exporter.cluster.addresses import host_of
 from raft_exporter.cluster.evidence import NodeIdentity, OtherReport, Outcome, ProbeKind, ProbeResult, Report
+from raft_exporter.runtime.errors import DemoError
 from raft_exporter.storage.evidence_log import Detection, Record, Restored, Took
 
 _TRUTH = (
@@ -44,7 +45,9 @@ def pack(home, path):
     servers = {host: name for name, host in hosts.items()}
 
     def sender_of(report):
-        return servers.get(host_of(report.address)) or ids[report.reporter]
+        if sender := servers.get(host_of(report.address)) or ids.get(report.reporter):
+            return sender
+        raise DemoError(f"the step has started a sidecar for {report.reporter} that was not recorded")
 
     processes = [_process(server, log, sender_of) for server, log in logs if log]
     writes = [with_fields(each, key="", value=0) for each in history.writes]
