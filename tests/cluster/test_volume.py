@@ -1,9 +1,10 @@
 """What the sidecar remembers about the volume of the data directory."""
 
-from raft_exporter.cluster.evidence import StatusLost
+from raft_exporter.cluster.evidence import NodeIdentity, StatusLost
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.cluster.volume import DataPlace, DataVolume, MissingVolume
+from tests.cluster.story import N1, N2, refused
 
 DATA = "/var/lib/consul"
 OWN, VAR, ROOT = DataPlace(DATA, DATA, ("/", "/var")), DataPlace(DATA, "/var", ("/",)), DataPlace(DATA, "/")
@@ -53,6 +54,19 @@ def test_a_mount_under_the_running_server_counts_only_after_its_stop():
     state.take(StatusLost(refused=True), 2.0)
     state.detect(2.0)
     assert state.volume.missing is None
+
+
+def test_a_restart_between_two_polls_of_the_api_counts_as_a_stop():
+    state = ClusterState(Thresholds.of(1.0), (N1, N2), 0.0)
+    state.take(NodeIdentity("n1", N1.address), 0.0)
+    after(OWN, VAR, OWN, server_ran=True, volume=state.volume)
+    for at, peer, is_missing in ((1.0, "n2", True), (2.0, "n1", False)):
+        state.take(refused(peer), at)
+        state.detect(at + 0.2)
+        assert (state.volume.missing is not None) is is_missing
+    after(VAR, OWN, server_ran=True, volume=state.volume)
+    state.detect(4.0)
+    assert state.volume.missing == MissingVolume(OWN, is_mounted_late=True)
 
 
 def test_an_acceptance_covers_only_the_present_place():
