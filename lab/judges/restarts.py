@@ -33,6 +33,7 @@ def refusals(answers, since):
     found = []
     for _, same in groupby(sorted((each for each in answers if each.at >= since), key=question), question):
         for is_refused, run in groupby(same, lambda each: bool(each.reasons)):
-            first, *_, last = [*run] * 2
-            found += [Span(first.reasons, first.at, last.at)] * is_refused
+            if is_refused:
+                refused = list(run)
+                found.append(Span(refused[0].reasons, refused[0].at, refused[-1].at))
     return found

@@ -46,7 +46,7 @@ def history_of(recording, replayed):
     raised, history.heard = deliver_scrapes(scrapes_of(recording, replayed))
     history.alerts = [_alert(each, history.heard, recording.ids) for each in raised]
     history.rests[-1].ended = recording.ended + AFTERWARDS
-    servers = {host: name for name, host in recording.hosts.items()}
+    servers = recording.servers
     for at, views in replayed.views:
         members = next((each.members for each in reversed(history.replication) if each.at <= at), views)
         of_members = {name: view for name, view in views.items() if name in members}

@@ -54,6 +54,11 @@ class Recording(Struct, frozen=True):
     ended: float
 
     @property
+    def servers(self):
+        """The name of each server, by its IP address."""
+        return {host: name for name, host in self.hosts.items()}
+
+    @property
     def began(self):
         """When Prometheus first scraped a sidecar."""
         return min(at for samples in self.scrapes.values() for at, _ in samples)

@@ -46,7 +46,7 @@ class _Run:
     def __init__(self, recording):
         self.result = Replayed(defaultdict(dict), [], [])
         self._recording = recording
-        self._servers = {host: name for name, host in recording.hosts.items()}
+        self._servers = recording.servers
         self._sidecars, self._databases = {}, {}
 
     def feed(self, time, process, record):

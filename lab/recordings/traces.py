@@ -10,7 +10,7 @@ EVIDENCE = "evidence"
 _FILE = "traces.pickle"
 LINGER = 20.0
 """Seconds for which a recorded fault outlasts its notification, so that a later one is in time too."""
-AFTERWARDS = 45.0
+AFTER_LAST_ALERT = 45.0
 """Seconds for which a recording goes on after the last alert has ended."""
 
 

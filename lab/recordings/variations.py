@@ -66,7 +66,7 @@ def _as_new(skipped, after):
             fields |= record.changes
         elif isinstance(record, Took) and isinstance(record.evidence, NodeIdentity | Configuration):
             once[type(record.evidence)] = record.evidence
-    is_observed = "observer" in fields["sources"] and fields["sources"]["observer"] is not None
+    is_observed = fields["sources"].get("observer") is not None
     for time, record in after:
         if is_observed and isinstance(record, Took) and isinstance(record.evidence, NodeStatus):
             yield from ((time, Took(record.at, each)) for each in once.values())

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 from lab.judges import judge
 from lab.judges.history import RESTART_TIME, History, Step
 from lab.programs import MissingError, find
-from lab.recordings.traces import AFTERWARDS
+from lab.recordings.traces import AFTER_LAST_ALERT
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts
 from lab.servers.systems import EXAMINED
 from lab.servers.variants import VARIANTS, chosen_variant, variants_of
@@ -160,7 +160,7 @@ def _examine(run, home, chosen, seconds, against):
         for name in month.miscounted(history) if options["MONTH"] else ():
             exam.complain(f"{name} sends a wrong number of notifications")
         if variant.recorded:
-            time.sleep(AFTERWARDS)
+            time.sleep(AFTER_LAST_ALERT)
             monitor.save_traces()
 
 
