@@ -80,7 +80,7 @@ class Prometheus:
         self._repaired_at[scrape.repair] = now
 
     def remove(self, node: str) -> None:
-        """Stop to list a target. Its last samples stay in the ranges."""
+        """Remove a target. Its last samples stay in the ranges."""
         self._down.discard(node)
         self._targets[node] = Scrape(0, {})
 

@@ -1,4 +1,4 @@
-"""The rules about each answer of ``safe-to-restart``, whether or not anybody follows it."""
+"""The rules about each answer of ``safe-to-restart``, even if no restart follows it."""
 
 from itertools import groupby
 from operator import attrgetter
@@ -6,7 +6,7 @@ from operator import attrgetter
 from lab.timeline import Span
 
 KNOWABLE = 16.0
-"""Seconds for which a voter must have stored nothing until no yes may rely on it."""
+"""A yes must not rely on a voter that has stored nothing for this many seconds."""
 _LATE_READING = 6.0
 """Seconds until the readings of the logs show that a member stores entries again."""
 _REPAIR = 30.0

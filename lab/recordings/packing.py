@@ -23,10 +23,10 @@ _TRUTH = (
     *("maintenances", "faults", "rests", "replication", "uninitialized", "beside_tickets"),
     *("restart_time", "scrape_interval"),
 )
-"""The fields of a history, besides the writes, that no sidecar's answer has gone into."""
+"""The fields of a history that a recording keeps as its truth, besides the writes."""
 _HOME = "/srv/lab"
 _PAUSE = 0.05
-"""Seconds by which a sidecar's clock must fall behind until that is stored."""
+"""A process gets a new offset if its clock has fallen behind by more than this many seconds."""
 
 _decode = msgspec.json.Decoder(tuple[float, Record]).decode
 

@@ -1,4 +1,4 @@
-"""Changes a recording into one that could have happened too. The truth stays the same."""
+"""Adds restarts of sidecars to a recording, or hides its write probes. The servers' faults stay the same."""
 
 from dataclasses import replace as with_fields
 

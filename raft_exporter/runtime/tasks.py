@@ -22,7 +22,7 @@ class Tasks:
     def __init__(self) -> None:
         self._running: set[asyncio.Task[None]] = set()
         self._cancelled: set[asyncio.Task[None]] = set()
-        """``Task.cancelling`` can't tell this, because a timeout within a task cancels it too."""
+        """The tasks that :meth:`cancel` has cancelled. ``Task.cancelling`` also counts expiring timeouts."""
 
     def start(self, name: str, work: Callable[[], Awaitable[None]]) -> asyncio.Task[None]:
         """Run ``work`` until it returns or is cancelled. After an error, log it and run ``work`` again."""

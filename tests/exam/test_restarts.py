@@ -1,4 +1,4 @@
-"""The rules about the answers of ``safe-to-restart`` that nobody has followed."""
+"""The judges rate each answer of ``safe-to-restart``, even if no restart follows it."""
 
 import pytest
 

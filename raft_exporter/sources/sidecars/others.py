@@ -76,7 +76,7 @@ class OtherSidecars:
         """The credentials in use."""
         self._pass = new_pass()
         self.pass_digest = digest_of(self._pass)
-        """What this sidecar's answers show of its pass."""
+        """The digest of this sidecar's pass. Its responses to requests for a report contain it."""
         self._config = ReportsConfig()
         self._state = state
         self._take = take

@@ -1,8 +1,8 @@
 """Passes, by which sidecars without a shared secret recognize each other (docs/development/protocols.md).
 
-The address of a request proves nothing if its host has several, or is behind NAT. So each process makes up a
-pass, and sends it only to the members' sidecars. Its own answers have the digest of that pass, and anybody
-may read it. A request is a member's if its pass has the digest that a member's address has answered with.
+A member can connect from an unknown address, for example through NAT. So each sidecar generates a random
+pass, and sends it only with its requests to the other members. Its responses contain the digest of that
+pass, which is public. A sidecar accepts a pass if its digest is the one that a member has responded with.
 """
 
 import hashlib
@@ -14,7 +14,7 @@ DIGEST_HEADER: Final = "Raft-Pass-Digest"
 
 
 def new_pass() -> str:
-    """Return a pass that nobody can guess from its digest."""
+    """Return a random pass. It is too long to be guessed from its digest."""
     return secrets.token_hex(16)
 
 
