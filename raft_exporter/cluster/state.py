@@ -183,9 +183,6 @@ class ClusterState:
         heartbeats = self.heartbeat_source(now)
         self._update_isolation(now, heartbeats)
         self.closed_api.update(now, is_closed=self.is_api_closed)
-        # A quick restart can fall between two polls of the API, and then only a probe sees the closed port.
-        if self.is_api_closed or (self.own and now - self.own.stopped_at < self.thresholds.unit):
-            self.volume.note_stop()
         self.identities.update(self.thresholds.gone_after, now)
         credible = self.reports.credible(self.thresholds, now)
         others = sum(not member.removed for member in self.members.values()) - 1

@@ -42,13 +42,13 @@ class DataVolume:
         self.known: DataPlace | None = None
         """Where the data belongs. The database stores it, and it never expires."""
         self._present: DataPlace | None = None
-        self._has_files_beneath = False
-        """Whether the server's present process has run without the volume."""
+        self._process_without: frozenset[str] = frozenset()
+        """The server's present process if that has run without the volume, as in :meth:`take`."""
 
     @property
     def missing(self) -> MissingVolume | None:
         """The volume that the server should use, and does not. None if no such volume is known."""
-        if self.known is None or not (self._is_unmounted or self._has_files_beneath):
+        if self.known is None or not (self._is_unmounted or self._process_without):
             return None
         return MissingVolume(self.known, is_mounted_late=not self._is_unmounted)
 
@@ -56,21 +56,22 @@ class DataVolume:
         """Use the place from the database. It replaces one that was measured before the database opened."""
         self.known = stored
 
-    def take(self, place: DataPlace, *, server_ran: bool) -> None:
-        """Add a measurement. ``server_ran`` is whether the server had answered just before it."""
+    def take(self, place: DataPlace, process: frozenset[str]) -> None:
+        """Add a measurement. ``process`` has the sockets on which the server listened just before it.
+
+        A new process has new sockets, so even a restart between two measurements shows.
+        """
         self._present = place
         if self._is_unmounted:
-            self._has_files_beneath |= server_ran
-        else:
-            self.known = place
-
-    def note_stop(self) -> None:
-        """Record that the server's process has ended. The next one uses whatever is mounted at its start."""
-        self._has_files_beneath = False
+            self._process_without = process
+            return
+        self.known = place
+        if not self._process_without <= process:
+            self._process_without = frozenset()
 
     def accept(self) -> None:
         """Take the present place as the one where the data belongs."""
-        self.known, self._has_files_beneath = self._present, False
+        self.known, self._process_without = self._present, frozenset()
 
     @property
     def _is_unmounted(self) -> bool:

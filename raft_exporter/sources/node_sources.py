@@ -14,6 +14,7 @@ from typing import Final
 import aiohttp
 from msgspec.structs import replace
 
+from raft_exporter.cluster.addresses import is_portless
 from raft_exporter.cluster.evidence import (
     Evidence,
     NodeStatus,
@@ -195,6 +196,13 @@ class NodeSources:
     def is_on_this_host(self) -> bool:
         """Whether the server runs on this host, as far as the address of its API shows."""
         return self._api is None or self._api.is_on_this_host
+
+    @property
+    def port(self) -> int | None:
+        """The TCP port of the node's API, or else its Raft port, which a sealed server closes."""
+        address = self._state.node.address
+        raft_port = int(address.rpartition(":")[2]) if address and not is_portless(address) else None
+        return (self._api and self._api.port) or raft_port
 
     @property
     def may_wait(self) -> bool:

@@ -11,6 +11,7 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from raft_exporter.cluster.volume import DataPlace, DataVolume
+from raft_exporter.runtime.listeners import listeners
 from raft_exporter.runtime.mounts import mounts_along
 
 _INTERVAL: Final = 2.0
@@ -23,20 +24,20 @@ _HIDDEN: Final = "inaccessible"
 class VolumeWatch:
     """Passes the place of the data to ``volume``, and calls ``changed`` if the database must store it.
 
-    ``directory`` returns the data directory, or an empty text. ``server_runs`` returns whether the server
-    answers.
+    ``directory`` returns the data directory, or an empty text. ``port`` returns a TCP port on which the
+    server listens for as long as it runs, or None.
     """
 
     def __init__(
         self,
         volume: DataVolume,
         directory: Callable[[], str],
-        server_runs: Callable[[], bool],
+        port: Callable[[], int | None],
         changed: Callable[[], None],
     ) -> None:
         self._volume = volume
         self._directory = directory
-        self._server_runs = server_runs
+        self._port = port
         self._changed = changed
 
     async def run(self) -> None:
@@ -51,11 +52,17 @@ class VolumeWatch:
         # A server that is down can't report its directory.
         directory = self._directory() or (known.directory if known else "")
         # Ask first: a server that starts right after the mount has not run without the volume.
-        server_ran = self._server_runs()
+        # The kernel needs milliseconds to list the sockets, so only ask while the volume is missing.
+        port = self._port() if self._volume.missing else None
+        process = await asyncio.to_thread(_sockets_at, port) if port else frozenset()
         if place := await asyncio.to_thread(place_of, directory, _PROC):
-            self._volume.take(place, server_ran=server_ran and self._server_runs())
+            self._volume.take(place, process)
         if self._volume.known != known:
             self._changed()
+
+
+def _sockets_at(port: int) -> frozenset[str]:
+    return frozenset(name for name, (_, at) in listeners(_PROC).items() if at == port)
 
 
 def place_of(directory: str, proc: Path) -> DataPlace | None:

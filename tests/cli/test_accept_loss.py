@@ -48,7 +48,7 @@ def test_it_waits_for_the_other_sidecars_and_names_those_that_do_not_confirm(sid
 
 def lose_volume(sidecar):
     for place in (DataPlace("/data", "/data", ("/",)), DataPlace("/data", "/")):
-        sidecar._state.volume.take(place, server_ran=True)
+        sidecar._state.volume.take(place, frozenset({"socket:[1]"}))
     return sidecar._state
 
 

@@ -1,11 +1,13 @@
 """On which file system a data directory is, according to tables of mounts."""
 
 import asyncio
+import socket
+from contextlib import ExitStack
 
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.volume import DataPlace, DataVolume
+from raft_exporter.cluster.volume import DataPlace, DataVolume, MissingVolume
 from raft_exporter.config import NodeConfig
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.sources import volume as source
@@ -87,14 +89,24 @@ async def test_a_new_volume_is_saved_at_once(mount):
     assert saves == [1]
 
 
-async def test_a_server_that_starts_right_after_the_mount_uses_the_volume(mount):
-    volume, answers = DataVolume(), iter([False, True, True, True])
+@pytest.mark.parametrize("restarts", [False, True])
+async def test_a_restart_between_two_measurements_shows_in_the_listening_socket(mount, tmp_path, restarts):
+    (tmp_path / "net").symlink_to("/proc/self/net")
+    volume = DataVolume()
     volume.restore(ON_VOLUME)
-    watch = VolumeWatch(volume, str, lambda: next(answers), bool)
-    for rows in ([ROOT], [ROOT, VOLUME]):
-        mount(*rows)
+    with ExitStack() as stack:
+        server = stack.enter_context(socket.create_server(("127.0.0.1", 0)))
+        address = server.getsockname()
+        watch = VolumeWatch(volume, str, lambda: address[1], bool)
+        mount(ROOT)
         await watch.measure()
-    assert volume.missing is None
+        await watch.measure()
+        mount(ROOT, VOLUME)
+        if restarts:
+            server.close()
+            stack.enter_context(socket.create_server(address))
+        await watch.measure()
+    assert volume.missing == (None if restarts else MissingVolume(ON_VOLUME, is_mounted_late=True))
 
 
 async def test_a_sidecar_remembers_the_volume_and_its_acceptance_across_restarts(mount, tmp_path):

@@ -4,10 +4,8 @@ A running process shows where it listens and where its data is, whatever the for
 API can't be used for that, because a Vault standby reports the settings of the active server.
 """
 
-import ipaddress
 import os
 import re
-import sys
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -15,6 +13,7 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
 from raft_exporter.runtime.errors import SetupError
+from raft_exporter.runtime.listeners import listeners
 
 _RAFT_FILE: Final = re.compile(r"(.+)/raft/(raft\.db|wal/[^/]+)")
 """Matches the path of a Raft log file.
@@ -22,7 +21,6 @@ _RAFT_FILE: Final = re.compile(r"(.+)/raft/(raft\.db|wal/[^/]+)")
 A process that has such a file open is a server with Raft storage. This distinguishes the server from a client
 agent or a CLI command, which run the same program.
 """
-_LISTENING: Final = "0A"
 
 
 class LocalServer(NamedTuple):
@@ -35,10 +33,10 @@ class LocalServer(NamedTuple):
 
 def local_servers(proc: Path = Path("/proc")) -> list[LocalServer]:
     """Return the servers that listen in the network of this host. SetupError for two of one system."""
-    listeners = dict(_listeners(proc))
+    sockets = listeners(proc)
     servers = []
     for system in SERVER_SYSTEMS.values():
-        found = [server for path in proc.glob("[0-9]*") if (server := _server(path, system, listeners))]
+        found = [server for path in proc.glob("[0-9]*") if (server := _server(path, system, sockets))]
         if len(found) > 1:
             raise SetupError(f"expected one {system.title} server on this host, found {len(found)}")
         servers += found
@@ -48,13 +46,13 @@ def local_servers(proc: Path = Path("/proc")) -> list[LocalServer]:
 def listens(process: Path) -> bool | None:
     """Return whether the process with this folder listens on a TCP port. None if this user may not see it."""
     try:
-        return not dict(_listeners(process)).keys().isdisjoint(dict(_open_files(process)))
+        return not listeners(process).keys().isdisjoint(dict(_open_files(process)))
     except PermissionError:
         return None
 
 
 def _server(
-    process: Path, system: ServerSystem, listeners: Mapping[str, tuple[str, int]]
+    process: Path, system: ServerSystem, sockets: Mapping[str, tuple[str, int]]
 ) -> LocalServer | None:
     try:
         if not (process / "comm").read_bytes().startswith(system.program.encode()):
@@ -62,7 +60,7 @@ def _server(
         files = dict(_open_files(process))
     except OSError:  # the process has ended
         return None
-    own = sorted({listeners[name] for name in files if name in listeners})
+    own = sorted({sockets[name] for name in files if name in sockets})
     raft = next(filter(None, map(_RAFT_FILE.fullmatch, files)), None)
     if not own or raft is None:
         return None
@@ -76,23 +74,3 @@ def _open_files(process: Path) -> Iterator[tuple[str, Path]]:
     for link in (process / "fd").iterdir():
         with suppress(OSError):  # the file was closed meanwhile
             yield os.readlink(link), link
-
-
-def _listeners(proc: Path) -> Iterator[tuple[str, tuple[str, int]]]:
-    """Yield each listening TCP socket: its name in a process's ``fd`` folder, and a host and port for it."""
-    for table in filter(Path.exists, (proc / "net/tcp", proc / "net/tcp6")):
-        for fields in map(str.split, table.read_text().splitlines()[1:]):
-            if fields[3] == _LISTENING:
-                host, port = fields[1].split(":")
-                yield f"socket:[{fields[9]}]", (_host(host), int(port, 16))
-
-
-def _host(text: str) -> str:
-    """Decode an address, which the kernel prints as 32-bit numbers.
-
-    A wildcard address becomes 127.0.0.1. That also works for ``[::]``, because a Go server accepts IPv4 there
-    too.
-    """
-    words = (int(text[at : at + 8], 16).to_bytes(4, sys.byteorder) for at in range(0, len(text), 8))
-    address = ipaddress.ip_address(b"".join(words))
-    return "127.0.0.1" if address.is_unspecified else str(getattr(address, "ipv4_mapped", None) or address)

@@ -11,6 +11,7 @@ import re
 import ssl
 from collections.abc import Callable, Sequence
 from typing import Final
+from urllib.parse import urlsplit
 
 import aiohttp
 from msgspec import Struct
@@ -187,6 +188,12 @@ class NodeSource(Poller):
     def is_on_this_host(self) -> bool:
         """Whether the URL is a socket or an address of this host."""
         return is_local_url(self._url)
+
+    @property
+    def port(self) -> int | None:
+        """The TCP port of the URL. None for a socket."""
+        url = urlsplit(self._url)
+        return url.port or {"http": 80, "https": 443}.get(url.scheme)
 
     @property
     def kind(self) -> ApiKind | None:
