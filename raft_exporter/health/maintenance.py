@@ -211,11 +211,10 @@ def _has_restarted(inputs: CheckInput, override: ReportedOverride, start: _Start
     state, member = inputs.state, inputs.state.members[override.peer]
     if member.detected.state in DOWN or member.failed_since(start.at):
         return True
-    # This sidecar's own node has begun its restart if the host has booted since the override was set, or if
-    # the API port is closed.
-    if member is state.own and (
-        inputs.sidecar.booted_at > override.set_at or state.node.closed_since is not None
-    ):
+    # This sidecar's own node has begun its restart if the host has booted or the process has ended since the
+    # override was set, or if the API port is closed.
+    ended_at = max(inputs.sidecar.booted_at, inputs.sidecar.restarted_at)
+    if member is state.own and (ended_at > override.set_at or state.node.closed_since is not None):
         return True
     reports = state.reports.credible(state.thresholds, inputs.now)
     if any(

@@ -22,6 +22,11 @@ def listeners(proc: Path) -> dict[str, tuple[str, int]]:
     return found
 
 
+def sockets_at(port: int, proc: Path) -> frozenset[str]:
+    """Return the names of the sockets that listen on a port. Each process of a server has other ones."""
+    return frozenset(name for name, (_, at) in listeners(proc).items() if at == port)
+
+
 def _host(text: str) -> str:
     """Decode an address, which the kernel prints as 32-bit numbers.
 

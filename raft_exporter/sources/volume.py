@@ -11,7 +11,7 @@ from pathlib import Path, PurePath
 from typing import Final
 
 from raft_exporter.cluster.volume import DataPlace, DataVolume
-from raft_exporter.runtime.listeners import listeners
+from raft_exporter.runtime.listeners import sockets_at
 from raft_exporter.runtime.mounts import mounts_along
 
 _INTERVAL: Final = 2.0
@@ -54,15 +54,11 @@ class VolumeWatch:
         # Ask first: a server that starts right after the mount has not run without the volume.
         # The kernel needs milliseconds to list the sockets, so only ask while the volume is missing.
         port = self._port() if self._volume.missing else None
-        process = await asyncio.to_thread(_sockets_at, port) if port else frozenset()
+        process = await asyncio.to_thread(sockets_at, port, _PROC) if port else frozenset()
         if place := await asyncio.to_thread(place_of, directory, _PROC):
             self._volume.take(place, process)
         if self._volume.known != known:
             self._changed()
-
-
-def _sockets_at(port: int) -> frozenset[str]:
-    return frozenset(name for name, (_, at) in listeners(_PROC).items() if at == port)
 
 
 def place_of(directory: str, proc: Path) -> DataPlace | None:

@@ -84,6 +84,13 @@ def test_the_boot_time_shows_what_has_restarted(booted_at, ends):
     assert muting(sidecars.restart("n3", store=True).run(30)) == (set() if ends else ALL)
 
 
+@pytest.mark.parametrize(("restarted_at", "ends"), [(6.0, True), (4.0, False)], ids=["since", "before"])
+def test_a_restart_that_only_the_own_sidecar_has_noticed_ends_the_maintenance(restarted_at, ends):
+    sidecars = in_maintenance()
+    sidecars["n3"].sidecar = SidecarStatus(restarted_at=restarted_at)
+    assert muting(sidecars.run(30)) == (set() if ends else ALL)
+
+
 @examples(
     "before, during, ends",
     {

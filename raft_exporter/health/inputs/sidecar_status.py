@@ -100,6 +100,8 @@ class SidecarStatus(Struct, frozen=True):
     """Whether most of the members' names get no answer, so that the sidecar uses their last addresses."""
     booted_at: float = 0.0
     """The Unix time at which this host booted, or 0."""
+    restarted_at: float = 0.0
+    """The Unix time at which the server's process last ended during a maintenance, or 0."""
     uses_reports: bool = True
     """False if the configuration turns the reports off."""
     write_probe: WriteProbeState | None = None
