@@ -15,6 +15,7 @@ from lab.judges.restarts import harmful_yeses
 from lab.judges.routing import misrouted, repeated_after_end
 from lab.timeline import Span
 from lab.writer import BLOCKED
+from raft_exporter.health.alert_timers import HELD
 from raft_exporter.health.checks.leader import APPLY_STALLED
 from raft_exporter.health.write_sentences import WriteEffect
 
@@ -354,7 +355,9 @@ def _undisturbed(history, span, after):
 def _refusals(history):
     for refusal in history.refusals:
         # After a dropout, the refusal names the seconds for which the voter must first keep up.
-        waits = map(float, re.findall(r"must first keep up for (\d+) s", refusal.name))
+        waits = [*map(float, re.findall(r"must first keep up for (\d+) s", refusal.name))]
+        # A voter that an open page names counts again when that page ends (docs/operations.md).
+        waits += [HELD] * ("its page is still open" in refusal.name)
         healthy = _undisturbed(history, refusal, CATCH_UP + min(max(waits, default=0.0), KEEPS_UP))
         if healthy.ended - healthy.began >= YES_WITHIN:
             text = f"a healthy cluster got no yes within {YES_WITHIN:g} s: {refusal.name}"

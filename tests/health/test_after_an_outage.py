@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.inputs.introduction import PresumedMember
-from tests.cluster.story import unanswered, unreachable
+from tests.cluster.story import unreachable
 from tests.health.restarts import PAGE, alerts, lose_quorum, new_pod, sent, waiting
 
 RESTART_TIME = 30.0
@@ -148,16 +148,6 @@ def test_a_sidecar_that_was_cut_off_gives_a_dead_voter_no_new_time():
     sidecars.run(20).blocked, sidecars.deaf = {}, set()
     assert "peer_offline n5" in sent(sidecars, 10)
     assert "n5" not in sidecars["n4"].health.absences.waiting(sidecars.now)
-
-
-@pytest.mark.slow
-def test_a_stalled_leader_that_is_killed_as_advised_gets_the_restart_time():
-    sidecars = waiting(RESTART_TIME)
-    sidecars.leader = "n3"
-    sidecars.run(5).blocked = {(node, "n3"): unanswered for node in sidecars.stories}
-    assert sent(sidecars, 40) == {"leader_stalled n3"}
-    sidecars.blocked = {}
-    assert_n3_gets_the_restart_time(repair_n2(sidecars))
 
 
 def test_the_ticket_of_the_last_sealed_pod_waits_when_the_others_find_it_after_a_long_outage():

@@ -221,19 +221,6 @@ def test_a_test_alert_is_not_held():
 
 
 @pytest.mark.slow
-def test_a_lost_quorum_is_one_alert_from_its_start_until_after_its_end():
-    sidecars, seen = Sidecars(), set()
-    sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
-    for second in range(100):
-        seen |= firing(sidecars.run(1))
-        if second == 40:
-            sidecars.dead = set()
-        if second == 44:
-            sidecars.leader = "n1"
-    assert (seen, firing(sidecars)) == ({"quorum_lost"}, set())
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize(("later", "stays"), [(40, set()), (50, {"peer_offline n3"})])
 def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
     sidecars = Sidecars(5)

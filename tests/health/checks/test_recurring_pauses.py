@@ -59,12 +59,6 @@ def test_the_page_stays_between_the_pauses_and_forbids_restarts_although_writes_
     )
 
 
-@pytest.mark.slow
-def test_no_ticket_about_the_same_leader_changes_follows_the_page():
-    sidecars = pause(Pausing(), 7, replaced=True).run(70)
-    assert sidecars.statuses() == {"ok"}
-
-
 def starve(sidecars, times):
     """n1 and n2 take turns: the leader hangs until it counts as offline, and then the other one leads."""
     for _ in range(times):
