@@ -111,6 +111,11 @@ class Maintenance:
                 self._away_at[key] = self._away_at[key] if is_back(inputs, override.peer) else now
             elif override.until_online and _has_restarted(inputs, override, self._starts[key]):
                 self._away_at[key] = now
+        # A server that leaves the cluster when it stops is a new member after its start.
+        gone = (
+            each for each in active if each.until_online and each.peer in state.expected - {*state.members}
+        )
+        self._away_at |= {(each.peer, each.set_at): now for each in gone}
         settled = _SETTLED + state.thresholds.heartbeat_timeout
         self.finished = {key for key, at in self._away_at.items() if now - at > settled}
         self._reserve(state, now)
@@ -209,7 +214,7 @@ def _has_restarted(inputs: CheckInput, override: ReportedOverride, start: _Start
     enough either. Both together count as a reboot.
     """
     state, member = inputs.state, inputs.state.members[override.peer]
-    if member.detected.state in DOWN or member.failed_since(start.at):
+    if member.detected.state in DOWN or max(member.last_failure_at, member.stopped_at) > start.at:
         return True
     # This sidecar's own node has begun its restart if the host has booted or the process has ended since the
     # override was set, or if the API port is closed.

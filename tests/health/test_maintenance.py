@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
+    Configuration,
     Outcome,
     RequestServed,
     Server,
@@ -89,6 +90,22 @@ def test_a_restart_that_only_the_own_sidecar_has_noticed_ends_the_maintenance(re
     sidecars = in_maintenance()
     sidecars["n3"].sidecar = SidecarStatus(restarted_at=restarted_at)
     assert muting(sidecars.run(30)) == (set() if ends else ALL)
+
+
+def with_voters(sidecars, index, *servers):
+    sidecars.evidence |= {node: [Configuration(servers, index)] for node in ALL}
+    return sidecars.run(2)
+
+
+def test_a_member_that_has_just_joined_has_not_restarted():
+    sidecars = with_voters(with_voters(Sidecars(), 8, N1, N2), 9, N1, N2, N3)
+    sidecars.maintain("n3")
+    assert muting(sidecars.run(60)) == ALL
+
+
+def test_a_member_that_leaves_and_joins_in_its_maintenance_has_restarted():
+    sidecars = with_voters(with_voters(in_maintenance(), 8, N1, N2), 9, N1, N2, N3)
+    assert muting(sidecars.run(60)) == set()
 
 
 @examples(
