@@ -24,6 +24,37 @@ vault-expiry-and-bad-patch:
   steps: all-certificates-expire,bad-patch
   variant: company
   has: voters=5,cleanup=1,write_probe=1,scrape_interval=15
+vault-leader-sealed:
+  story: Somebody seals the active server.
+  has: write_probe=1
+vault-majority-sealed:
+  story: Two of three servers are sealed, until an operator unseals them.
+vault-audit-log-full:
+  story: The disk of the active server's audit log fills up.
+  has: write_probe=1
+vault-seal-fails:
+  story: The transit server of the auto-unseal fails while all servers run.
+  variant: transit
+  has: write_probe=1
+vault-slow-writes:
+  story: Slow disks make each write take 1.6 s.
+  has: write_probe=1
+vault-firewall-spares-open:
+  story: The leader's firewall drops new connections to its Raft port, and keeps the open ones.
+  has: write_probe=1
+vault-token-revoked:
+  story: Somebody revokes the sidecars' token.
+  has: write_probe=1
+vault-hung-leader-sidecars-restart:
+  story: The leader hangs, and the sidecars restart meanwhile.
+vault-late-writes-no-reports:
+  story: Each write takes over 5 s, and the sidecars exchange no reports.
+  has: write_probe=1
+vault-revoked-token:
+  story: The sidecars' token is revoked, the leader's disk hangs, and later the cluster is idle.
+  has: write_probe=1
+  wrong:
+    RaftWritesUnknown is resolved. Writes work again, after less than a minute. All voters work. But the outage took 88 s: Without a token, the sidecars notice the outage late, and count only from then.
 
 openbao-restarts-and-hung-disk:
   story: The documented loop restarts and unseals each server, and then the leader's disk hangs.
@@ -39,11 +70,59 @@ openbao-reboots-and-power-failure:
   quick: true
   steps: leaders-reboot,measured-power-failure
   has: write_probe=1,scrape_interval=15
+openbao-leader-killed:
+  story: The leader is killed, and stays down until it has paged.
+  has: write_probe=1
+openbao-leader-frozen:
+  story: The leader's process is frozen.
+openbao-follower-disk-hangs:
+  story: A follower's disk hangs.
+  has: write_probe=1
+openbao-measured-power-failure:
+  story: All hosts lose power, and return with their sidecars.
+  has: write_probe=1
+openbao-two-outages:
+  story: Writes work for 30 s between two outages.
+  has: write_probe=1
+openbao-maintenance:
+  story: A server restarts in an announced maintenance.
+  has: write_probe=1
+openbao-transfer:
+  story: The leader steps down.
+openbao-audit-log-hangs:
+  story: The audit log of the active server hangs.
+openbao-two-hosts-blocked:
+  story: Firewalls block the Raft ports of two hosts.
+  has: write_probe=1
 
 consul-leader-isolated:
   story: The leader's host is cut off from the others.
   quick: true
   has: write_probe=1
+consul-follower-killed:
+  story: A follower is killed, beside an autopilot that removes dead servers.
+  has: write_probe=1,scrape_interval=15
+consul-majority-powered-off:
+  story: Two of three hosts lose power.
+consul-leader-disk-hangs:
+  story: The leader's disk hangs.
+  has: write_probe=1
+consul-slow-disks:
+  story: All disks are so slow that a write takes a second.
+  has: write_probe=1
+consul-instance-refresh:
+  story: A new host replaces a follower's host, unannounced.
+consul-outgoing-blocked:
+  story: A firewall keeps one host from connecting to the other Raft ports.
+  has: write_probe=1
+consul-second-cluster:
+  story: A server starts a second cluster.
+  has: write_probe=1
+  wrong:
+    RaftQuorumAtRisk in second-cluster, but only 0 servers were away for 15 s without a maintenance: The sidecar of the server that rejoins opens an alert about the risk. It is sent when the alert about the two clusters ends.
+    RaftQuorumAtRisk in second-cluster, but all servers were back: The same page.
+    ? 'in second-cluster, that was not true in the last 21 s: RaftQuorumAtRisk: One more failure stops writes. A voter left the cluster. Run raft-exporter health on a host of the cluster to see the present state.'
+    : The same page.
 
 nomad-refresh-beside-dead-voter:
   story: One of five voters is dead, and a new host replaces another one.
@@ -53,6 +132,25 @@ nomad-restarts-and-hung-disk:
   quick: true
   steps: rolling-restart,leader-disk-hangs
   has: scrape_interval=15
+nomad-majority-killed:
+  story: The leader and a follower are killed, and no sidecar has the write probe.
+nomad-leader-frozen:
+  story: The leader's process is frozen.
+  has: write_probe=1
+nomad-measured-failover:
+  story: The leader is killed, and the pause of the writes is measured.
+  has: write_probe=1
+nomad-link-cut:
+  story: Two servers can't reach each other.
+  has: write_probe=1
+nomad-follower-isolated:
+  story: A follower's host is cut off from the others.
+nomad-unannounced-restarts:
+  story: Each server restarts in turn, and nobody has announced that.
+  has: write_probe=1
+nomad-host-dead-store-lost:
+  story: A host is dead, and another host's sidecar restarts without its database.
+  has: write_probe=1
 
 go-follower-killed:
   story: A follower of a Go service is killed.
@@ -63,3 +161,7 @@ go-majority-killed:
 go-leader-frozen:
   story: The leader of five nodes of a Go service is frozen.
   has: voters=5
+go-leader-disk-hangs:
+  story: The disk of a Go service's leader hangs.
+go-raft-ports-cut:
+  story: No node of a Go service can reach the Raft port of another one.
