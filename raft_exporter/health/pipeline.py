@@ -178,7 +178,7 @@ class HealthChecks:
                 paged_at=self.ledger.last_fired(_has_own_page, now),
                 outage_paged_at=self.ledger.last_fired(_pages_for_outage, now),
             )
-            inputs = self._check_input(state, now)
+            inputs = self.check_input(state, now)
             self.findings.update(inputs, self.ledger.open)
             self.maintenance.update(inputs)
             self._dropouts.update(
@@ -323,7 +323,7 @@ class HealthChecks:
         """The seconds by which the Unix time is ahead of the sidecar's clock. 0 if that time is unknown."""
         return self.sidecar.unix_time - self._updated_at if self.sidecar.unix_time else 0.0
 
-    def _check_input(self, state: ClusterState, now: float) -> CheckInput:
+    def check_input(self, state: ClusterState, now: float) -> CheckInput:
         """Return the input of the checks at the time ``now``."""
         voter_input = VoterInput.of(state, now)
         faults = self._faults(voter_input)

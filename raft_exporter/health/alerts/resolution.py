@@ -33,11 +33,11 @@ ALL_WELL: Final = "All voters work."
 The example template for Slack is green only if the text has this sentence.
 """
 TEST_ENDED: Final = "The test alert has ended."
-_DATA_IS_BACK: Final = (
+DATA_IS_BACK: Final = (
     "The leader has this cluster's data again. Any writes after a restored snapshot are still lost."
 )
-_STILL_LOST: Final = "The missing writes are still lost, unless you have restored them."
-_LOSS_IS_OPEN: Final = "Committed writes are still missing."
+STILL_LOST: Final = "The missing writes are still lost, unless you have restored them."
+LOSS_IS_OPEN: Final = "Committed writes are still missing."
 _UNSURE: Final = {WriteEffect.MAY_STOP, WriteEffect.MAY_BE_BLOCKED, WriteEffect.FORWARDED_MAY_FAIL}
 """The effects with which a page states no outage."""
 _UNNOTICED: Final = 5.0
@@ -65,7 +65,7 @@ def resolution_of(problem: Problem, alerted_at: float, inputs: CheckInput, verdi
     """
     check = problem.check
     if check is DATA_LOST:
-        return _DATA_IS_BACK if inputs.state.history.has_returned else _STILL_LOST
+        return DATA_IS_BACK if inputs.state.history.has_returned else STILL_LOST
     # While writes are not known to work, only an alert about writes gets a text. The text of any other alert
     # would read like good news in the middle of an outage.
     if not verdict.writes.work:
@@ -142,4 +142,4 @@ def _voters(inputs: CheckInput, verdict: Verdict) -> Iterator[str]:
     if len(verdict.voters) < inputs.state.roster.size:
         yield f"The cluster has {len(verdict.voters)} of {inputs.state.roster.size} voters."
     elif not verdict.missing:
-        yield _LOSS_IS_OPEN if inputs.state.history.loss else ALL_WELL
+        yield LOSS_IS_OPEN if inputs.state.history.loss else ALL_WELL

@@ -31,13 +31,13 @@ ONE_WAY: Final = Cause(
     "that can't connect.",
     "{member} is running, but another node can't connect to it.",
 )
-_GOSSIP: Final = Cause(
+GOSSIP: Final = Cause(
     "gossip",
     "Open {gossip_port} for TCP and UDP between {member} and the other servers, and"
     " compare their gossip keys.",
     "Raft reaches {member}, but gossip does not, so requests to it may fail.",
 )
-_CANT_FORWARD: Final = Cause(
+CANT_FORWARD: Final = Cause(
     "cant_forward",
     "Send clients to the other servers. Then repair the gossip: open {gossip_port} for TCP and UDP, and "
     f"compare the keys. As a last resort, restart {{member}} {IF_SAFE}.",
@@ -45,12 +45,12 @@ _CANT_FORWARD: Final = Cause(
 )
 """The cause for a member that can't forward requests to the leader, and has also failed in gossip.
 
-Such a member gets this cause instead of ``_GOSSIP``. The text names the failed requests first, because they
+Such a member gets this cause instead of ``GOSSIP``. The text names the failed requests first, because they
 were observed. The gossip failure is only a possible reason for them.
 """
 GOSSIP_OF_LEADER: Final = Cause(
     "gossip",
-    _GOSSIP.step,
+    GOSSIP.step,
     "Gossip can't reach the leader {member}, so the other servers can't forward to it.",
     blocks_writes=None,
     restart_helps=False,
@@ -68,15 +68,15 @@ PORT_OF_LEADER: Final = Cause(
 
 No failover ends this, because the leader opens the connections for heartbeats and entries itself.
 """
-_NO_FORWARDING: Final = Cause(
+NO_FORWARDING: Final = Cause(
     "no_forwarding",
     "The leader itself works: send clients to {member} for now. {check_forwarding}",
     "Not all servers can forward requests to the leader {member}.",
     blames_member=False,
 )
 NOT_FORWARDED: Final = Cause(
-    _NO_FORWARDING.name,
-    _NO_FORWARDING.step,
+    NO_FORWARDING.name,
+    NO_FORWARDING.step,
     "Most servers can't forward requests to the leader {member}.",
     restart_helps=False,
 )
@@ -128,7 +128,7 @@ LARGE_PACKETS: Final = Cause(
 """The cause of a page that ``large_packets.py`` explains. That module has the texts that name the host."""
 OF_NETWORK: Final = (BLOCKED, LARGE_PACKETS)
 """The causes that ``failed_links.py`` can give to each page about the quorum or a missing leader."""
-SYMPTOMS: Final = (ONE_WAY, _GOSSIP, _CANT_FORWARD, _NO_FORWARDING)
+SYMPTOMS: Final = (ONE_WAY, GOSSIP, CANT_FORWARD, NO_FORWARDING)
 """The causes that only say that connections fail, and not where."""
 CAUSES: Final = (LOOPBACK, *SYMPTOMS, NOT_IN_GOSSIP, CANT_CONNECT)
 _NOT_CONNECTABLE: Final[dict[str, Cause]] = {
@@ -163,7 +163,7 @@ def broken(inputs: CheckInput) -> Iterator[Finding]:
     explained = [*_with_known_cause(inputs)]
     in_gossip = [peer for peer in failed_in_gossip(inputs) if peer != inputs.leader.id]
     for peer in in_gossip:
-        cause = _CANT_FORWARD if (peer, Sign.REQUESTS_FAIL) in inputs.signs else _GOSSIP
+        cause = CANT_FORWARD if (peer, Sign.REQUESTS_FAIL) in inputs.signs else GOSSIP
         yield Finding(peer=peer, raise_after=_GOSSIP_AFTER, cause=cause)
     yield from explained
     if not explained and inputs.state.node.id not in in_gossip:
@@ -176,7 +176,7 @@ def _no_forwarding(inputs: CheckInput) -> Iterator[Finding]:
     if opinion.cannot_forward and leader and _works(inputs, leader):
         effect = "fail" if opinion.requests_fail else "get a redirect"
         detail = f"Requests to {inputs.name(inputs.state.node.id or '')} {effect}."
-        cause = NOT_IN_GOSSIP if leader in opinion.absent_from_gossip else _NO_FORWARDING
+        cause = NOT_IN_GOSSIP if leader in opinion.absent_from_gossip else NO_FORWARDING
         yield Finding(peer=leader, extra_wait=_RECONNECT, cause=cause, detail=detail)
 
 
@@ -289,7 +289,7 @@ def can_tell(inputs: CheckInput, finding: Finding) -> bool:
     If the finding is about gossip or about forwarded requests, that source is the node's API. The node must
     then have sent a status lately. For any other finding, the answer is yes.
     """
-    of_server = _GOSSIP, _CANT_FORWARD, GOSSIP_OF_LEADER, _NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
+    of_server = GOSSIP, CANT_FORWARD, GOSSIP_OF_LEADER, NO_FORWARDING, NOT_FORWARDED, NOT_IN_GOSSIP
     return inputs.status is not None or finding.cause not in of_server
 
 

@@ -51,7 +51,7 @@ If the previous leader is frozen, the new one can need 15 s.
 
 _SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
 
-_NOT_ACTIVE: Final = Cause(
+NOT_ACTIVE: Final = Cause(
     "not_active",
     f"{_SEE_LOGS} If post-unseal setup failed, the usual cause is an audit device that can't be "
     "opened: repair its file or socket on all servers.",
@@ -68,7 +68,7 @@ SHORT_LIVED: Final = Cause(
     f"{_SEE_LOGS} Then check for overload, and check the disks and the network.",
     "New leaders last only seconds.",
 )
-_AT_LOOPBACK: Final = Cause(
+AT_LOOPBACK: Final = Cause(
     "loopback_in_configuration",
     "Each new leader reaches itself at that address, and steps down. Restarts do not help. Give all voters a "
     "peers.json with the real addresses, as the runbook describes.",
@@ -83,7 +83,7 @@ RECURRING: Final = Cause(
     blocks_writes=False,
     effect=WriteEffect.OFTEN_BLOCKED,
 )
-_NAME_SERVER: Final = Cause(
+NAME_SERVER: Final = Cause(
     "name_server",
     "Repair the name server, or the network to it: the servers need it for an election. Then test it with "
     "getent hosts, and start any voter that is down.",
@@ -94,7 +94,7 @@ PREVENT_ELECTIONS: Final = (
     causes.NO_POD,
 )
 """The observed causes that can keep the voters from electing a leader, such as an expired certificate."""
-_OF_STORAGE: Final = {
+OF_STORAGE: Final = {
     Sign.NOT_JOINED: causes.EMPTIED_WITHOUT_LEADER,
     Sign.DISK_WAS_FULL: causes.with_copy_first(causes.DISK_WAS_FULL),
 }
@@ -141,17 +141,17 @@ def _why_no_leader(inputs: CheckInput) -> Finding:
     # If entries are committed, Raft has elected a leader, even though the node names none. A late packet of
     # the old leader can cause one commit, so the proof needs two. Test the time of the earlier one.
     commits = state.node.previous_commit_at > state.node.leader_since + _SLOW_ANSWER
-    for sign, cause in _OF_STORAGE.items():
+    for sign, cause in OF_STORAGE.items():
         if voters := [peer for peer in inputs.voters if (peer, sign) in inputs.signs]:
             return Finding(cause=cause, members=voters)
     if at_loopback := sorted(state.identities.at_loopback):
-        return Finding(cause=_AT_LOOPBACK, members=at_loopback)
+        return Finding(cause=AT_LOOPBACK, members=at_loopback)
     if has_seal and commits and state.reports.leader(state.thresholds, inputs.now) is None:
-        return Finding(cause=_NOT_ACTIVE)
+        return Finding(cause=NOT_ACTIVE)
     if finding := with_sign(inputs):
         return finding
     if hosts := without_name_server(inputs.signs):
-        return Finding(cause=_NAME_SERVER, detail=f"Lookups fail on {state.names_of(hosts)}.")
+        return Finding(cause=NAME_SERVER, detail=f"Lookups fail on {state.names_of(hosts)}.")
     if crashing := [peer for peer in inputs.voters if state.members[peer].is_flapping(inputs.now)]:
         return Finding(cause=causes.CRASHES, members=crashing)
     if has_seal and inputs.trends.elections.changing_since is None:
@@ -184,15 +184,15 @@ NO_LEADER: Final = HealthCheck(
     effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
     causes=(
-        _NOT_ACTIVE,
-        _AT_LOOPBACK,
+        NOT_ACTIVE,
+        AT_LOOPBACK,
         NO_ELECTION_OR_AUDIT,
         *PREVENT_ELECTIONS,
-        _NAME_SERVER,
+        NAME_SERVER,
         causes.CRASHES,
         SHORT_LIVED,
         RECURRING,
-        *_OF_STORAGE.values(),
+        *OF_STORAGE.values(),
         *connections.OF_NETWORK,
         connections.VOTERS_UNREACHABLE,
     ),
@@ -246,19 +246,19 @@ LEADER_STALLED: Final = HealthCheck(
 )
 
 
-_AUDIT: Final = Cause(
+AUDIT: Final = Cause(
     "audit",
     "Check each audit device and the data disk on {member}: a full or hung one blocks all requests, even "
     "after a restart. Then check for overload. Without a quick repair, stop the server with kill -9 "
     f"{IF_SAFE}, so that another one takes over.",
 )
 AFTER_YES: Final = {
-    _AUDIT.step: "To do that, stop the server with kill -9, so that another one takes over. Before it starts "
+    AUDIT.step: "To do that, stop the server with kill -9, so that another one takes over. Before it starts "
     "again, check each audit device and the data disk on {member}: a full or hung one blocks all requests.",
     f" {IF_SAFE}": "",
 }
 """The words of a step that change if it follows "Restart n1 first", and what replaces them."""
-_API_DOWN: Final = Cause(
+API_DOWN: Final = Cause(
     "api_down",
     "On {member}, check for overload, a hung disk, a firewall at the API port, and too many open files. "
     f"Without a quick repair, restart the server {IF_SAFE}. A hung one needs kill -9.",
@@ -267,7 +267,7 @@ _API_DOWN: Final = Cause(
     blocks_writes=False,
     restart_helps=False,
 )
-_NO_COMMITS: Final = Cause(
+NO_COMMITS: Final = Cause(
     "no_commits",
     "Check the followers' disks with df and iostat -x 1, then {member} for a slow disk or overload. A commit "
     "needs most voters to store the entry.",
@@ -283,7 +283,7 @@ PROBES_FAIL: Final = Cause(
     effect=WriteEffect.BLOCKED,
     restart_helps=False,  # the real cause is unknown, so a restart of the leader may be wrong
 )
-_TOO_SLOW: Final = Cause(
+TOO_SLOW: Final = Cause(
     "too_slow",
     "Run raft-exporter doctor on {member} and on a follower: it shows overload, a slow disk, and limits on "
     "CPU and memory. Do not restart a server without knowing the cause.",
@@ -291,11 +291,11 @@ _TOO_SLOW: Final = Cause(
     effect=WriteEffect.TOO_SLOW,
     restart_helps=False,
 )
-OF_PROBES: Final = (PROBES_FAIL, _TOO_SLOW)
+OF_PROBES: Final = (PROBES_FAIL, TOO_SLOW)
 """The causes of ``leader_unresponsive`` that only the write probes show."""
-SYMPTOMS: Final = (_AUDIT, _API_DOWN, _NO_COMMITS, *OF_PROBES)
+SYMPTOMS: Final = (AUDIT, API_DOWN, NO_COMMITS, *OF_PROBES)
 """The causes of ``leader_unresponsive`` that say how the leader fails, and only guess why."""
-_REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
+REFUSES_CLIENTS: Final[dict[Sign | None, Cause]] = {
     sign: replace(cause, blocks_writes=False, restart_helps=False)  # existing connections still carry writes
     for sign, cause in (causes.BY_SIGN | causes.OF_API_CERTIFICATE).items()
     if MEANINGS[sign].refuses_clients
@@ -353,7 +353,7 @@ def _probes_fail(inputs: CheckInput) -> Iterator[Finding]:
     For example, the first late write looks like a hang, and pages. The API's next answer is no repair.
     """
     probes, leader, own = inputs.writes.probes, inputs.leader.id, inputs.state.node.id or ""
-    cause = PROBES_FAIL if probes.late is None else _TOO_SLOW
+    cause = PROBES_FAIL if probes.late is None else TOO_SLOW
     is_late = probes.late is not None and leader in {None, own}  # an API that pauses names no leader
     is_suspected = probes.suspected_since is not None and leader == own
     if leader is not None and leader in inputs.state.members and is_no_failover(inputs, probes.failing_since):
@@ -392,7 +392,7 @@ def most_expired(inputs: CheckInput) -> Finding:
 def _refuses_clients(inputs: CheckInput) -> Iterator[Finding]:
     """Yield this node if it leads, and new connections to its API fail for every client."""
     own = inputs.state.node.id or ""
-    if (cause := _REFUSES_CLIENTS.get(inputs.sidecar.api_sign)) and inputs.voter_input.any_leader == own:
+    if (cause := REFUSES_CLIENTS.get(inputs.sidecar.api_sign)) and inputs.voter_input.any_leader == own:
         yield Finding(peer=own, cause=cause)
 
 
@@ -405,7 +405,7 @@ def _no_commits(inputs: CheckInput) -> Iterator[Finding]:
     lacks_quorum = inputs.quorum is not None and inputs.quorum.lost
     is_explained = own in inputs.failing or lacks_quorum
     if inputs.commits_nothing and not is_explained:
-        yield Finding(peer=own, raise_after=0.0, cause=_NO_COMMITS)
+        yield Finding(peer=own, raise_after=0.0, cause=NO_COMMITS)
 
 
 def _unserved(inputs: CheckInput) -> Iterator[Finding]:
@@ -430,9 +430,9 @@ def _unserved(inputs: CheckInput) -> Iterator[Finding]:
     # that report is recent, and a request had by then waited for longer than a busy leader needs.
     waits = node.requested_at - since >= _SLOW_ANSWER and inputs.now - node.requested_at < 2 * _SLOW_ANSWER
     if waits and state.reports.leader(state.thresholds, inputs.now) in {None, node.id}:
-        cause = _AUDIT if inputs.sidecar.profile.has_seal else None
+        cause = AUDIT if inputs.sidecar.profile.has_seal else None
         if state.is_api_down:
-            cause = _API_DOWN
+            cause = API_DOWN
         # ``since`` moves forward each time the server answers. A growing ``progress`` restarts the wait until
         # the problem fires. So the problem fires only if the server answers nothing for the whole wait.
         yield Finding(peer=own.server.id, since=since, progress=since, cause=cause)
@@ -448,9 +448,9 @@ def _can_tell_service(inputs: CheckInput, finding: Finding) -> bool:
         return not inputs.trends.expired.may_last
     if finding.cause in OF_PROBES:
         return inputs.writes.probes.work or not inputs.writes.probes.is_on
-    if finding.cause is _NO_COMMITS:
+    if finding.cause is NO_COMMITS:
         return has_commits(inputs, finding)
-    if finding.cause in {None, _AUDIT, _API_DOWN}:
+    if finding.cause in {None, AUDIT, API_DOWN}:
         own_fails = inputs.sidecar.write_probe is not None and inputs.sidecar.write_probe.has_failed
         if node.role is Role.LEADER and own_fails and inputs.writes.probes.none_works_since is not None:
             return False  # an answer of the API does not show that the leader accepts writes again
@@ -480,15 +480,15 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     effect=WriteEffect.MAY_BE_BLOCKED,
     show_pending=True,
     causes=(
-        _AUDIT,
-        _API_DOWN,
+        AUDIT,
+        API_DOWN,
         connections.GOSSIP_OF_LEADER,
         connections.PORT_OF_LEADER,
         connections.NOT_FORWARDED,
         connections.NOT_IN_GOSSIP,
-        _NO_COMMITS,
+        NO_COMMITS,
         *OF_PROBES,
-        *_REFUSES_CLIENTS.values(),
+        *REFUSES_CLIENTS.values(),
         MOST_EXPIRED,
     ),
     detection=CheckDetection(

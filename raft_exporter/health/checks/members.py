@@ -52,7 +52,7 @@ _RELAYED: Final = 10.0
 A new sidecar needs this long to learn from the others' reports which problems were open before its start.
 """
 
-_WITHOUT_ENTRIES: Final = 9.5
+WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
 
 Some followers report their log only every 5 s. With this value, three reports with the same index, which span
@@ -142,7 +142,7 @@ PEER_OFFLINE: Final = HealthCheck(
         lowers_tolerance=True, caused_by_restart=True, ends_start_wait=True, member_is_out=True
     ),
 )
-_NOT_APPLYING: Final = Cause(
+NOT_APPLYING: Final = Cause(
     "not_applying",
     f"{causes.SEE_LOG} During the restore of a snapshot, wait. Otherwise, check its disk, and restart "
     f"it {IF_SAFE}.",
@@ -155,7 +155,7 @@ def _peer_stalled(inputs: CheckInput) -> Iterator[Finding]:
 
     A leader that hangs has its own checks.
     """
-    stuck = (Finding(peer=peer, cause=_NOT_APPLYING) for peer in inputs.faults.not_applying)
+    stuck = (Finding(peer=peer, cause=NOT_APPLYING) for peer in inputs.faults.not_applying)
     return (
         finding
         for finding in (*stuck, *_in_state(inputs, {State.STALLED}))
@@ -169,7 +169,7 @@ def _can_tell_applying(inputs: CheckInput, finding: Finding) -> bool:
     Only the member's own sidecar sees the state machine, so the others need its report. For a stall with
     another cause, the answer is always yes: ``UnobservedMembers`` handles those.
     """
-    if finding.cause is not _NOT_APPLYING:
+    if finding.cause is not NOT_APPLYING:
         return True
     if finding.peer == inputs.state.node.id:
         return inputs.trends.state_machine.has_worked
@@ -200,7 +200,7 @@ PEER_STALLED: Final = HealthCheck(
         *causes.CATCHING_UP,
         *causes.OBSERVED,
         causes.MOVED,
-        _NOT_APPLYING,
+        NOT_APPLYING,
     ),
     detection=CheckDetection(needs=(MAIN_LOOPS,), can_tell=_can_tell_applying),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, is_stall=True, member_is_out=True),
@@ -216,7 +216,7 @@ def _replication_stalled(inputs: CheckInput) -> Iterator[Finding]:
     for peer, member in inputs.state.members.items():
         exceeded_at = inputs.trends.log.exceeded_at(member.last_log_index, inputs.now)
         since = max(exceeded_at, member.log_changed_at, member.returned_at)
-        if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, inputs.now):
+        if member.log_at - since >= WITHOUT_ENTRIES and has_answered(member, inputs.now):
             cause = causes.of_disk(inputs, peer) or causes.why_behind(inputs, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
@@ -229,7 +229,7 @@ def _can_tell_replication(inputs: CheckInput, finding: Finding) -> bool:
     Any of these is enough: the member's log grows, the log has caught up, or the member installs a snapshot.
     """
     member, behind = inputs.state.members[finding.peer], inputs.trends.log.behind.get(finding.peer)
-    grows = inputs.now - member.log_grew_after < _WITHOUT_ENTRIES
+    grows = inputs.now - member.log_grew_after < WITHOUT_ENTRIES
     installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
     return grows or installs or (behind is not None and behind <= CAUGHT_UP)
 
@@ -239,14 +239,14 @@ REPLICATION_STALLED: Final = HealthCheck(
     alert="RaftReplicationStalled",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=seconds(_WITHOUT_ENTRIES),
+    raise_after=seconds(WITHOUT_ENTRIES),
     summary="{member} is not receiving log entries.",
     solved="{member} was not receiving log entries.",
     step=causes.NO_ENTRIES.step,
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     causes=(causes.FULL_DISK, causes.DISK_WAS_FULL, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
-    detection=CheckDetection(needs=(LOGS,), can_tell=_can_tell_replication, warm_up=2 * _WITHOUT_ENTRIES),
+    detection=CheckDetection(needs=(LOGS,), can_tell=_can_tell_replication, warm_up=2 * WITHOUT_ENTRIES),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
@@ -306,11 +306,11 @@ def _flapping(inputs: CheckInput) -> Iterator[Finding]:
                 extra_wait=extra_wait,
                 detail=" ".join([how_often, *causes.crash_sentences(inputs, [peer])]),
             )
-        elif inputs.sidecar.restart_time and _crashes_daily(inputs, member):
+        elif inputs.sidecar.restart_time and crashes_daily(inputs, member):
             yield Finding(peer=peer, extra_wait=extra_wait, detail="That happened four times within a day.")
 
 
-def _crashes_daily(inputs: CheckInput, member: Member) -> bool:
+def crashes_daily(inputs: CheckInput, member: Member) -> bool:
     """Return whether a member went offline four times within a day, and rolling restarts do not explain it.
 
     If such a member is back within the grace period (``cluster.restart_time``) each time, no other alert
@@ -498,7 +498,7 @@ TERM_TOO_HIGH: Final = HealthCheck(
 )
 
 
-_LEADERS_STOP: Final = Cause(
+LEADERS_STOP: Final = Cause(
     "leaders_stop", _WHY_OFFLINE, "The leader keeps changing, and servers keep going offline."
 )
 
@@ -512,7 +512,7 @@ def _leader_unstable(inputs: CheckInput) -> Iterator[Finding]:
         # Name the servers that went offline as the cause, if their stops can explain more than half of the
         # leader changes.
         if 2 * sum(stops.values()) > changes:
-            yield Finding(detail=detail, cause=_LEADERS_STOP, members=[peer for peer in stops if stops[peer]])
+            yield Finding(detail=detail, cause=LEADERS_STOP, members=[peer for peer in stops if stops[peer]])
         else:
             yield Finding(detail=detail)
 
@@ -527,7 +527,7 @@ LEADER_UNSTABLE: Final = HealthCheck(
     solved="The leader kept changing.",
     step="Run raft-exporter doctor on the last leader to see why it stepped down. Then check for "
     "overload, and check its disk and network.",
-    causes=(_LEADERS_STOP,),
+    causes=(LEADERS_STOP,),
     condition=_leader_unstable,
 )
 

@@ -90,7 +90,7 @@ def _for_quorum(cause: Cause, warning: str) -> Cause:
     return replace(cause, step=f"{cause.step} {warning}")
 
 
-_NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
+NO_RESTART: Final = "Do not restart {others} until {member} {is} back."
 _PLAN: Final = "Run raft-exporter recovery-plan on another server."
 _INSTEAD: Final = {
     causes.MAY_LEAD: causes.FROZEN_WITHOUT_LEADER,
@@ -116,7 +116,7 @@ LAST_RESORT: Final = f"{causes.KEEP_DATA} As a last resort, run raft-exporter re
 
 A notification is sent only once, so it must have this advice from the start.
 """
-_WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
+WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(_INSTEAD.get(cause, cause), LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA)
     for cause in causes.LOST
     if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
@@ -141,8 +141,8 @@ _UNTIL: Final = {
     (causes.BEHIND, causes.LOG_UNKNOWN, causes.RETURNING),
     "Do not restart {others} until {member} {has} caught up.",
 )
-_AT_RISK: Final[dict[Cause | None, Cause]] = {
-    cause: _for_quorum(cause, _UNTIL.get(cause, _NO_RESTART)) for cause in causes.LOST
+WHILE_AT_RISK: Final[dict[Cause | None, Cause]] = {
+    cause: _for_quorum(cause, _UNTIL.get(cause, NO_RESTART)) for cause in causes.LOST
 }
 """For each cause of a missing voter, its variant for ``quorum_at_risk``.
 
@@ -164,7 +164,7 @@ def _quorum_lost(inputs: CheckInput) -> Iterator[Finding]:
         yield Finding(
             specific_summary=missing_sentences(inputs, found),
             extra_wait=_time_to_catch_up(inputs) if quorum.voters - failed >= quorum.quorum else 0.0,
-            cause=_WITHOUT_QUORUM.get(_common(found)),
+            cause=WITHOUT_QUORUM.get(_common(found)),
             detail=causes.details(inputs, lost),
             members=tuple(lost),
             specific_step=_step_for_each(inputs, found),
@@ -247,7 +247,7 @@ QUORUM_LOST: Final = HealthCheck(
     condition=_quorum_lost,
     effect=WriteEffect.NONE_POSSIBLE,
     show_pending=True,
-    causes=(*dict.fromkeys(_WITHOUT_QUORUM.values()), *connections.OF_NETWORK, STILL_COMMITS),
+    causes=(*dict.fromkeys(WITHOUT_QUORUM.values()), *connections.OF_NETWORK, STILL_COMMITS),
     meaning=CheckMeaning(claims_no_majority=True, about_voters=True),
     delivery=CheckDelivery(
         # A sidecar that is alone can find further problems during the repair. This page keeps firing for 15 s
@@ -388,7 +388,7 @@ def _departed(inputs: CheckInput, vacant: Sequence[Seat]) -> Finding:
     return Finding(
         specific_summary=inputs.about(*peers).text(behind.summary if behind else what),
         extra_wait=CATCH_UP_TIME if behind else _PROMOTION,
-        cause=_AT_RISK.get(behind, RETURNED if are_members else DEPARTED),
+        cause=WHILE_AT_RISK.get(behind, RETURNED if are_members else DEPARTED),
         members=peers,
         abandoned=any(seat.abandoned for seat in vacant),
     )
@@ -419,7 +419,7 @@ def _missing_voters(inputs: CheckInput, missing: Mapping[str, Absence], beyond_t
         abandoned=any(inputs.state.members[peer].abandoned for peer in missing),
         extra_wait=0.0 if repeats else waits[min(beyond_tolerance, len(waits) - 1)],
         is_recovering=set(missing.values()) == {Absence.RECOVERING},
-        cause=_AT_RISK.get(_common(by_cause)),
+        cause=WHILE_AT_RISK.get(_common(by_cause)),
         members=tuple(missing),
         detail=causes.details(inputs, missing),
     )
@@ -489,13 +489,13 @@ QUORUM_AT_RISK: Final = HealthCheck(
     summary="",
     stated_effect=WriteEffect.ONE_MORE_STOPS,
     solved="One more failure would have stopped writes.",
-    step=f"{causes.SEE_LOG} Then bring {{it}} back, or copy {{its}} data and replace {{it}}. {_NO_RESTART}",
+    step=f"{causes.SEE_LOG} Then bring {{it}} back, or copy {{its}} data and replace {{it}}. {NO_RESTART}",
     condition=_quorum_at_risk,
     show_pending=True,
     abandoned_step="The cluster was recovered without {member}, so never start {it} with the old data. Add "
     "servers with empty data directories. Do not restart {others} until then.",
     causes=(
-        *_AT_RISK.values(),
+        *WHILE_AT_RISK.values(),
         _BROKEN_LINK,
         DEPARTED,
         RETURNED,

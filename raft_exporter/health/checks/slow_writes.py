@@ -110,7 +110,7 @@ def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
     """
     trends, probed = inputs.trends, inputs.trends.slow_writes
     if probed.since is not None and LEADERS_REPORT.is_met(inputs):
-        yield _explained(inputs, probed.latency, _probed_latency(inputs))._replace(
+        yield explained(inputs, probed.latency, probed_latency(inputs))._replace(
             since=probed.since, raise_after=0.0
         )
     elif (bad := trends.bad_time.slow_or_blocked).since is not None and LEADERS_REPORT.is_met(inputs):
@@ -118,12 +118,12 @@ def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
         yield Finding(since=bad.since, raise_after=0.0, cause=UNSTEADY, detail=detail)
     # The commit times are up to a minute old, so check that this node still leads.
     elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
-        finding = _explained(inputs, trends.commit_time, trends.slow_commits)
+        finding = explained(inputs, trends.commit_time, trends.slow_commits)
         is_covered = probed.is_covered(inputs.now - _COMMITS_SLOW_FOR)
         yield finding._replace(extra_wait=inf if is_covered else 0.0)
 
 
-def _probed_latency(inputs: CheckInput) -> str:
+def probed_latency(inputs: CheckInput) -> str:
     """Return a sentence with the present and the usual latency. Empty while no write works."""
     probed = inputs.trends.slow_writes
     if (latency := probed.latency) is None:
@@ -142,7 +142,7 @@ def too_slow(inputs: CheckInput, latency: float) -> str:
     return joined(f"A write takes {briefly(latency)}{usually}.", where)
 
 
-def _explained(inputs: CheckInput, latency: float | None, measured: str) -> Finding:
+def explained(inputs: CheckInput, latency: float | None, measured: str) -> Finding:
     """Return a finding with the sentence ``measured``, and with the place that explains the ``latency``."""
     place = _slow_place(inputs, latency) if latency else Finding()
     return place._replace(detail=f"{measured} {place.detail}".strip())

@@ -85,20 +85,20 @@ OWN_PROBE_FAILS: Final = Cause(
     "the cause.",
     "The sidecar's write probe fails, and no other sidecar sees writes work.",
 )
-_NO_COMMIT_SEEN: Final = Cause(
+NO_COMMIT_SEEN: Final = Cause(
     "no_commit_seen",
     "Try a write. If it fails, run raft-exporter doctor on each server, and check the leader's disk. "
     "Otherwise, run that command on {member}: it shows what the sidecar lacks. Do not restart a server "
     "without knowing the cause.",
     "The sidecars can't check them, and no commit was seen for a minute.",
 )
-_LEADER_UNWATCHED: Final = Cause(
+LEADER_UNWATCHED: Final = Cause(
     "leader_unwatched",
     "Try a write. If it fails, check the disks of {member} with df and iostat -x 1. Then start the sidecar "
     "there, and run raft-exporter doctor. Do not restart a server without knowing the cause.",
     "The leader's sidecar is silent, and no commit was seen for a minute.",
 )
-SEE_LEADER: Final = (_LEADER_UNWATCHED, _TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, _NO_COMMIT_SEEN)
+SEE_LEADER: Final = (LEADER_UNWATCHED, _TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, NO_COMMIT_SEEN)
 """The causes that can occur while the sidecar sees a leader."""
 
 
@@ -127,9 +127,9 @@ def _with_usual_access(inputs: CheckInput) -> Iterator[Finding]:
     """
     yield from _sees_no_leader(inputs)
     if inputs.writes.unproven.was_proven and _sees_no_commit(inputs):
-        finding, leader = _since_last_commit(inputs, Finding(cause=_NO_COMMIT_SEEN)), inputs.leader.id or ""
+        finding, leader = _since_last_commit(inputs, Finding(cause=NO_COMMIT_SEEN)), inputs.leader.id or ""
         is_unwatched = leader and inputs.writes.latest.inference.is_blind
-        yield finding._replace(cause=_LEADER_UNWATCHED, members=(leader,)) if is_unwatched else finding
+        yield finding._replace(cause=LEADER_UNWATCHED, members=(leader,)) if is_unwatched else finding
 
 
 def _with_rejected_token(inputs: CheckInput) -> Iterator[Finding]:
@@ -143,7 +143,7 @@ def _with_rejected_token(inputs: CheckInput) -> Iterator[Finding]:
         for finding in _sees_no_leader(inputs):
             yield finding._replace(raise_after=0.0) if is_overdue else finding
     if inference.is_blind and _sees_no_commit(inputs):
-        yield _since_last_commit(inputs, _why_blind(inputs))
+        yield _since_last_commit(inputs, why_blind(inputs))
 
 
 def _own_probe_fails(inputs: CheckInput) -> Iterator[Finding]:
@@ -189,7 +189,7 @@ def _sees_no_leader(inputs: CheckInput) -> Iterator[Finding]:
     state, reports = inputs.state, inputs.state.reports.credible(inputs.state.thresholds, inputs.now).values()
     if inputs.leader.exists or any(received.leader for received in reports) or _sees_enough(inputs):
         return
-    finding = _rejected_by_servers(inputs) or _why_blind(inputs)._replace(members=(state.node.id or "",))
+    finding = _rejected_by_servers(inputs) or why_blind(inputs)._replace(members=(state.node.id or "",))
     needs_keys = finding.cause is ALL_SEALED and inputs.sidecar.auto_unseal is False
     wait = _NEEDS_KEYS if needs_keys else _NEW_SIDECAR
     yield finding._replace(raise_after=None if state.knows_members else wait)
@@ -201,7 +201,7 @@ def _rejected_by_servers(inputs: CheckInput) -> Finding | None:
     return finding if finding and finding.cause in _REJECTED_CERTIFICATES else None
 
 
-def _why_blind(inputs: CheckInput) -> Finding:
+def why_blind(inputs: CheckInput) -> Finding:
     """Return a finding with the reason why this sidecar can't see a leader through its node's API."""
     sidecar = inputs.sidecar
     if sidecar.node_failure == "sealed":
@@ -251,7 +251,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     causes=(
         causes.EMPTIED_WITHOUT_LEADER,
         *(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS, MOST_EXPIRED),
-        *(_REFUSED_BY_ALL, _NO_COMMIT_SEEN, _LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
+        *(_REFUSED_BY_ALL, NO_COMMIT_SEEN, LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
     ),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),

@@ -69,13 +69,13 @@ def _own_claims(leader: str, voter_input: VoterInput) -> dict[str, bool]:
 def _missed_by(leader: str, voter_input: VoterInput) -> list[str]:
     """Return the members that the leader does not reach, as its sidecar sees it."""
     if leader == voter_input.own_id:
-        return [peer for peer, member in voter_input.members.items() if _is_missed_here(voter_input, member)]
+        return [peer for peer, member in voter_input.members.items() if is_missed_here(voter_input, member)]
     received = voter_input.credible.get(leader)
     voters = received.assessment.voters if received and received.report.leads else ()
     return [voter.peer for voter in voters if voter.absence in _MISSED and not voter.takes_part]
 
 
-def _is_missed_here(voter_input: VoterInput, member: Member) -> bool:
+def is_missed_here(voter_input: VoterInput, member: Member) -> bool:
     """Return whether this node, which leads, does not reach a member."""
     if _is_out_of_reach(voter_input, member) or _returned_with_bad_certificate(voter_input, member):
         return True
