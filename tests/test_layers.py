@@ -14,7 +14,7 @@ from tests.package_files import PACKAGE, ROOT, modules
 
 LAYERS: Final = (
     *("__main__", "cli", "demo", "sidecar", "conclusions", "web", "views", "storage", "sources", "config"),
-    *("health", "cluster", "runtime", "__init__"),
+    *("core", "health", "cluster", "runtime", "__init__"),
 )
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
@@ -98,14 +98,15 @@ def test_no_module_imports_from_a_higher_layer(path: Path) -> None:
     assert [module for module in imports(path) if is_own(module) and layer(module) < own_layer] == []
 
 
-CORE = [path for folder in ("cluster", "health") for path in sorted((PACKAGE / folder).rglob("*.py"))]
+PURE = ("cluster", "health", "core")
+CORE = [path for folder in PURE for path in sorted((PACKAGE / folder).rglob("*.py"))]
 
 
 @pytest.mark.parametrize("path", CORE, ids=name_of)
 def test_the_core_imports_no_io_no_clock_and_no_other_folder(path: Path) -> None:
     found = imports(path)
     assert {module.split(".")[0] for module in found} <= WITHOUT_IO
-    assert all(module.split(".")[1] in {"cluster", "health"} for module in found if is_own(module))
+    assert all(module.split(".")[1] in PURE for module in found if is_own(module))
 
 
 def step(module: str) -> int:

@@ -1,7 +1,7 @@
 """Sidecars with their health checks, and an operator on each host who asks them twice per second."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from typing import Final, NamedTuple, cast
 
 from msgspec import to_builtins
@@ -13,6 +13,7 @@ from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
+from lab.delivery.shadow import Shadow
 from lab.judges import claims
 from lab.judges.durations import Age
 from raft_exporter.cluster.evidence import (
@@ -107,7 +108,8 @@ class Answers(StateHistory):
     def __init__(self, raft: History) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
-        self.exports = Exports()
+        self.exports, self.new_exports = Exports(), Exports()
+        """The second is what the new core exports, if it runs."""
         self.raft, self.committing = raft, raft.committing
         self.ages: list[tuple[str, str, Age]] = []
         """Each age of an outage in an answer: the sidecar, what it states the age of, and the age."""
@@ -119,13 +121,21 @@ class Answers(StateHistory):
         """When the simulation ended."""
 
 
-def ask(world: World, until: float, *, raft: History | None = None, only: Spans | None = None) -> Answers:
+def ask(
+    world: World,
+    until: float,
+    *,
+    raft: History | None = None,
+    only: Spans | None = None,
+    compares: bool = False,
+) -> Answers:
     """Run the Raft cluster and the sidecars in a world, and return their answers.
 
     The operators ask ``until`` a time, and ``only`` at some times if those are given. Prometheus goes on
-    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world.
+    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world. If it
+    ``compares``, the new core runs too.
     """
-    simulation = _Simulation(world, raft)
+    simulation = _Simulation(world, raft, compares=compares)
     answers = simulation.answers
 
     def running(now: float) -> dict[str, _Sidecar]:
@@ -148,7 +158,9 @@ def ask(world: World, until: float, *, raft: History | None = None, only: Spans 
                 exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
         answers.ended = now
         exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
-        if now >= until and exports.is_quiet:
+        if compares:
+            _read_shadows(answers.new_exports, world, sidecars, now)
+        if now >= until and exports.is_quiet and answers.new_exports.is_quiet:
             simulation.stop()
         else:
             simulation.at(now + 1, read_all)
@@ -159,6 +171,14 @@ def ask(world: World, until: float, *, raft: History | None = None, only: Spans 
     for states in answers.states.values():
         states[:] = [each for each in states if each.at < until]
     return answers
+
+
+def _read_shadows(exports: Exports, world: World, running: Mapping[str, _Sidecar], now: float) -> None:
+    shadows = {node: sidecar.shadow for node, sidecar in running.items() if sidecar.shadow}
+    for phase, node in enumerate(world.script.sidecars):
+        if now % SCRAPE_INTERVAL == phase:
+            exports.scrapes[node][round(now)] = shadows[node].scrape(now) if node in shadows else None
+    exports.direct += (post for shadow in shadows.values() for post in shadow.direct(now))
 
 
 def wait_for(
@@ -183,6 +203,11 @@ def wait_for(
     return found[0] if found else None
 
 
+def has_secret(seed: int) -> bool:
+    """Return whether the sidecars of a seed share a secret, so that the new core passes observations on."""
+    return seed % 3 > 0
+
+
 def _only_waits(reasons: tuple[str, ...]) -> bool:
     """The last two reasons state the risk, and that the refusal ends by itself."""
     return len(reasons) > 2 and all(any(wait in reason for wait in _WAITS) for reason in reasons[:-2])
@@ -198,8 +223,9 @@ def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
 
 
 class _Simulation(Simulation):
-    def __init__(self, world: World, raft: History | None) -> None:
+    def __init__(self, world: World, raft: History | None, *, compares: bool = False) -> None:
         super().__init__(world, raft)
+        self.compares = compares
         self.history = self.answers = Answers(self.raft)
         self.planned = dict(world.script.maintenances)
         """The maintenances that have not started yet."""
@@ -213,6 +239,7 @@ class _Sidecar(Sidecar):
         self, simulation: _Simulation, node: str, now: float, ends: float, kept: Kept | None
     ) -> None:
         self._health = HealthChecks()
+        self.shadow = Shadow(now) if simulation.compares else None
         self._unserved_since: float | None = None
         self._forwarded_at: float | None = None
         self._probe: SimulatedWriteProbe | None = None
@@ -248,6 +275,8 @@ class _Sidecar(Sidecar):
         self.overrides: OverrideService = OverrideService(self.state, events, self._wall, lambda: self._now)
         if isinstance(before := simulation.sidecars.get(node), _Sidecar) and self.world.script.has_store:
             self.overrides.restore(before.overrides.entries())
+            if self.shadow:
+                self.shadow.take(before.shadow, now, now, is_trusted=True)
 
     def scrape(self, now: float) -> Scrape:
         """Read what Prometheus reads."""
@@ -340,6 +369,9 @@ class _Sidecar(Sidecar):
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
             other = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
             self.overrides.take(other.sent_overrides())
+        if isinstance(evidence, Report) and self.shadow:
+            sender = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
+            self.shadow.take(sender.shadow, now, now, is_trusted=has_secret(self.world.script.seed))
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
@@ -404,6 +436,8 @@ class _Sidecar(Sidecar):
         probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
             self._health.update(self.state, observed, replace(self._own_status(now), write_probe=probe))
+        if self.shadow:
+            self.shadow.update(self.state, self._health, observed, now)
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )

@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from lab.delivery.exports import Reader
+from lab.delivery.shadow import Shadow
 from lab.recordings.recording import Arrived
 from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeKind, ProbeResult
 from raft_exporter.cluster.state import ClusterState
@@ -33,10 +34,11 @@ class ReplayedSidecar:
     """``began`` is its first record, and ``time`` that moment in the lab.
 
     ``fields`` has the first values of its status and its circumstances. ``answering`` returns the sidecar
-    that answers on a host at a time, by the host's name or address.
+    that answers on a host at a time, by the host's name or address. With ``has_shadow``, the new core
+    runs too.
     """
 
-    def __init__(self, began, time, fields, answering):
+    def __init__(self, began, time, fields, answering, *, has_shadow=False):
         self._answering = answering
         self._at = self._now = began.at
         self._time, self._wall_offset = time, began.wall - began.at
@@ -52,6 +54,7 @@ class ReplayedSidecar:
         )
         self._health = self._conclusions.health
         self._reader = Reader(self.state, self._health)
+        self.shadow = Shadow(time) if has_shadow else None
 
     def answers_at(self, time):
         """Return whether the process runs at a time of the lab, and let its clock show that time."""
@@ -139,6 +142,8 @@ class ReplayedSidecar:
             return
         self._take(replace(result, round_trip=arrived.age))
         self._take(replace(message.report, age=arrived.age))
+        if self.shadow and peer in self.state.reports.latest():
+            self.shadow.take(sender.shadow, self._time, self._time, is_trusted=is_proved)
         if not self.state.is_foreign(message.report):
             self._conclusions.overrides.take(message.overrides, fresh=message.fresh)
 
@@ -162,6 +167,8 @@ class ReplayedSidecar:
         self._conclusions.detect(detection.at, self._present_status)
         if errors := self._health.errors:
             raise next(iter(errors.values()))
+        if self.shadow:
+            self.shadow.update(state, self._health, detection.at, self._time)
 
     def _present_status(self):
         if self._status is None:

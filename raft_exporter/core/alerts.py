@@ -1,0 +1,129 @@
+"""Decides which problems a person hears of.
+
+An incident notifies once, and again if it becomes graver, or needs another first step.
+"""
+
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from raft_exporter.core.moment import Moment
+from raft_exporter.core.observation import Sight
+from raft_exporter.core.problems.problem import LINKS, RISK, WRITES, Problem
+from raft_exporter.core.writes import WORKING
+from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
+from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.problems.consequences import explains
+
+_OF_CLUSTER: Final = {WRITES, RISK, LINKS}
+
+type Labels = tuple[str, str, tuple[str, ...], bool]
+"""What tells the alerts apart: the check, the member, the missing voters, and ``worsened``."""
+
+
+class Alert(NamedTuple):
+    """An open alert. It outlasts its problem by a minute, so that a relapse sends nothing."""
+
+    opened: Problem
+    """The problem that has given it its labels."""
+    worsened: bool
+    """Whether it follows an open alert that has the same labels, and a milder effect."""
+    since: int
+    is_proven: bool
+    """False while it is a suspicion, which Prometheus can overrule."""
+    latest: Problem
+    """The last problem for which it has stood. That one gives it its texts."""
+    latest_since: int
+    own_at: int
+    """When the problem of its labels was last present."""
+    needed_at: int
+    """When its subject last had a problem, or nothing showed the end of that problem."""
+
+    @property
+    def labels(self) -> Labels:
+        """The labels, which stay the same while the alert is open."""
+        return *self.opened.key, self.opened.missing, self.worsened
+
+    def stays_for(self, now: int) -> float:
+        """Return the seconds for which it surely stays open. A new alert may replace it."""
+        return max((self.own_at if self.needed_at == now else self.needed_at) + HELD - now, 0.0)
+
+    @property
+    def is_surely_sent(self) -> bool:
+        """Prometheus may never scrape a short suspicion."""
+        return self.is_proven or self.needed_at - self.since >= SURELY_SCRAPED
+
+
+def next_alerts(
+    alerts: Sequence[Alert], problems: Sequence[Problem], moment: Moment, now: int
+) -> tuple[Alert, ...]:
+    """Return the open alerts one second later, the oldest first."""
+    present = {problem.subject: problem for problem in problems}
+    updated = (_updated(each, alerts, present.get(each.opened.subject), moment, now) for each in alerts)
+    result = [alert for alert in updated if now - alert.needed_at < _held_for(alert, alerts)]
+    for problem in problems:
+        if problem.is_due and not _is_covered(problem, result, problems, now):
+            labels = *problem.key, problem.missing, False
+            worsened = any(alert.labels == labels for alert in result)
+            is_proven = moment.is_proven or problem.local is not None
+            result.append(Alert(problem, worsened, now, is_proven, problem, now, now, now))
+    return tuple(result)
+
+
+def _updated(
+    alert: Alert, alerts: Sequence[Alert], problem: Problem | None, moment: Moment, now: int
+) -> Alert:
+    """Of the alerts about one subject, only one goes on: that of the present problem, or else the newest."""
+    rivals = [each for each in alerts if each.opened.subject == alert.opened.subject]
+    own = [each for each in rivals if problem and problem.is_told_by(each.opened)]
+    if (own or rivals)[-1] is not alert:
+        return alert._replace(needed_at=alert.own_at)
+    if problem is None:
+        return alert._replace(needed_at=now) if _may_last(alert.latest, moment) else alert
+    goes_on = problem.is_told_by(alert.latest) and alert.needed_at == now - 1
+    return alert._replace(
+        is_proven=alert.is_proven or (problem.is_due and moment.is_proven),
+        latest=problem,
+        latest_since=alert.latest_since if goes_on else now,
+        own_at=now if own else alert.own_at,
+        needed_at=now,
+    )
+
+
+def _may_last(problem: Problem, moment: Moment) -> bool:
+    """Return whether a problem may be missing only because its evidence is. Less evidence repairs nothing."""
+    if problem.local:
+        node = problem.local[0]
+        entry = moment.witnesses.row.get(node)
+        if entry is None or problem.check.detection.ends_with_sidecar or node not in moment.sights:
+            return False
+        return not entry.is_fresh or problem.check.name in entry.seen.cannot_tell
+    members = problem.missing or ((problem.subject,) if problem.subject == problem.peer else ())
+    if any(moment.sights.get(peer) in {Sight.UNKNOWN, Sight.SUSPECT} for peer in members):
+        return any(peer in moment.witnesses.voters for peer in members)
+    is_hidden = problem.subject in _OF_CLUSTER or problem.subject in moment.faults
+    return is_hidden and moment.writes.work not in WORKING
+
+
+def _held_for(alert: Alert, alerts: Sequence[Alert]) -> float:
+    """Alertmanager holds back the page about a risk beside a lost quorum, and could send it afterwards."""
+    is_inhibited = alert.opened.subject == RISK and any(
+        each.opened.gravity is Gravity.NO_QUORUM for each in alerts
+    )
+    return HELD if alert.opened.check.delivery.is_held and not is_inhibited else 1
+
+
+def _is_covered(problem: Problem, alerts: Sequence[Alert], problems: Sequence[Problem], now: int) -> bool:
+    """Return whether a person needs no message about a problem that is due."""
+    same = [alert for alert in alerts if alert.opened.subject == problem.subject]
+    if any(problem.is_told_by(alert.opened) for alert in same):
+        return True
+    if any(alert.opened.gravity >= problem.gravity for alert in same):
+        # A repair passes through other problems. Only one that lasts is worth another first step.
+        return not any(each.needed_at == now and now - each.latest_since >= NEW_STEP for each in same)
+    graver = [alert for alert in alerts if alert.opened.gravity > max(problem.gravity, Gravity.WORK)]
+    if problem.gravity is Gravity.AT_RISK:
+        return any(now - each.needed_at < (NEW_STEP if each.is_surely_sent else 1) for each in graver)
+    if problem.gravity is Gravity.WORK and (graver or any(each.gravity > Gravity.WORK for each in problems)):
+        return True
+    others = (*(alert.opened for alert in alerts), *problems)
+    return problem.gravity <= Gravity.WORK and any(explains(each.key, problem.key) for each in others)

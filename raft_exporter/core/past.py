@@ -1,0 +1,221 @@
+"""When each condition was true.
+
+Each wait, count and duration is a question to the past, so no check has a timer of its own.
+"""
+
+from collections.abc import Iterator, Mapping
+from enum import StrEnum, auto
+from math import inf
+from typing import Final, NamedTuple
+
+from raft_exporter.core.faults import STOPPED, Kind
+from raft_exporter.core.log import WINDOW
+from raft_exporter.core.moment import Moment
+from raft_exporter.core.observation import Condition, LocalFault, Sight
+from raft_exporter.core.writes import DOUBTS, WORKING, Work
+
+SETTLED: Final = 20
+"""Seconds without a fault after which the next one begins a new episode."""
+_OLD: Final = 600
+"""Seconds after which a fault's age becomes part of the observations, before the log forgets its start."""
+_FORGOTTEN: Final = 86_400
+"""Seconds after which even the last time of a condition is forgotten."""
+
+
+class Topic(StrEnum):
+    """What a condition is about. Each ``Work``, ``Obstacle``, ``Sign`` and ``Symptom`` is a topic too."""
+
+    WORKING = auto()
+    BAD = auto()
+    """Writes are slow or blocked."""
+    INTERRUPTED = auto()
+    """Writes are blocked, or pause for some seconds."""
+    IN_DOUBT = auto()
+    UNPROVEN = auto()
+    AT_RISK = auto()
+    LEADS = auto()
+    WELL = auto()
+    OUT = auto()
+    """The cluster can't rely on the member."""
+    STOPPED = auto()
+    LINK_FAILS = auto()
+    MUTED = auto()
+    PAGED = auto()
+    """A page about writes is open. With the subject ``STEADY``, it is not one about recurring outages."""
+
+
+STEADY: Final = "steady"
+
+
+class Span(NamedTuple):
+    """The seconds from ``start`` up to ``end``, which is infinite while the condition is true."""
+
+    start: float
+    end: float = inf
+
+
+class Trace(NamedTuple):
+    """The times in which one condition was true, as seen at the time ``now``."""
+
+    spans: tuple[Span, ...]
+    now: float
+
+    @property
+    def start(self) -> float:
+        """When the condition was first true. Infinite if it never was."""
+        return self.spans[0].start if self.spans else inf
+
+    @property
+    def end(self) -> float:
+        """When the condition was last true."""
+        return min(self.spans[-1].end, self.now) if self.spans else -inf
+
+    @property
+    def calm(self) -> float:
+        """The seconds since the condition was last true."""
+        return self.now - self.end
+
+    @property
+    def lasted(self) -> float:
+        """The seconds for which the condition has been true without a break."""
+        return self.now - self.spans[-1].start if self.spans and self.spans[-1].end == inf else 0.0
+
+    @property
+    def lengths(self) -> list[float]:
+        """The seconds of each time in which the condition was true."""
+        return [min(end, self.now) - start for start, end in self.spans]
+
+    @property
+    def total(self) -> float:
+        """All seconds in which the condition was true."""
+        return sum(self.lengths)
+
+    def since(self, time: float) -> Trace:
+        """Return the part after a time."""
+        return Trace(tuple(Span(max(start, time), end) for start, end in self.spans if end > time), self.now)
+
+    def last(self, seconds: float) -> Trace:
+        """Return the part in the last ``seconds``."""
+        return self.since(self.now - seconds)
+
+    def episode(self, gap: float = SETTLED) -> Trace:
+        """Return the latest times that follow each other within ``gap`` seconds."""
+        first = len(self.spans) - 1
+        while first > 0 and self.spans[first].start - self.spans[first - 1].end < gap:
+            first -= 1
+        return Trace(self.spans[first:], self.now)
+
+    def at_least(self, seconds: float) -> Trace:
+        """Return only the times that have lasted so long."""
+        pairs = zip(self.spans, self.lengths, strict=True)
+        return Trace(tuple(span for span, length in pairs if length >= seconds), self.now)
+
+
+class Past(NamedTuple):
+    """All conditions up to the second ``now``. The first observation is from the second ``began``."""
+
+    began: int
+    now: int
+    spans: Mapping[Condition, tuple[Span, ...]] = frozendict()
+    true: frozenset[Condition] = frozenset()
+
+    def of(self, topic: str, subject: str = "") -> Trace:
+        """Return when a condition was true."""
+        return Trace(self.spans.get((topic, subject), ()), self.now)
+
+    def then(self, true: frozenset[Condition], minutes: Mapping[Condition, int]) -> Past:
+        """Return the past one second later. ``minutes`` has the known ages of ``true`` conditions."""
+        now = self.now + 1
+        if true == self.true and not minutes:
+            return self._replace(now=now)
+        spans = {
+            key: _recent(each, now) for key, each in self.spans.items() if each[-1].end > now - _FORGOTTEN
+        }
+        for key in self.true - true:
+            spans[key] = (*spans[key][:-1], Span(spans[key][-1].start, now))
+        for key in true - self.true:
+            spans[key] = (*spans.get(key, ()), Span(now))
+        for key in true & minutes.keys():
+            if (start := now - 60 * minutes[key]) < spans[key][-1].start:
+                spans[key] = (Span(start),)
+        return Past(self.began, now, spans, true)
+
+    @property
+    def minutes(self) -> frozendict[Condition, int]:
+        """The age of each fault whose start the log will soon forget."""
+        lasting = ((key, self.of(*key).lasted) for key in self.true if key[0] in _OUTLIVE_THE_LOG)
+        return frozendict({key: int(seconds // 60) for key, seconds in lasting if seconds >= _OLD})
+
+
+_OUTLIVE_THE_LOG: Final = {Work.BLOCKED, Topic.OUT}
+"""The topics whose start matters after 15 minutes: for the length of an outage, and the restart time."""
+
+
+def _recent(spans: tuple[Span, ...], now: int) -> tuple[Span, ...]:
+    return tuple(span for span in spans if span.end > now - WINDOW) or spans[-1:]
+
+
+def kind_topic(kind: Kind) -> str:
+    """Return the topic of the condition that a member has a kind of fault."""
+    return f"member {kind}"
+
+
+def link_subject(link: tuple[str, str]) -> str:
+    """Return the subject of the condition that a link fails."""
+    return " ".join(link)
+
+
+def local_condition(node: str, fault: LocalFault) -> Condition:
+    """Return the condition that the sidecar of a node sees a fault, whatever its cause."""
+    return fault.check, f"{node} {fault.peer} {fault.attempt}"
+
+
+def conditions_of(moment: Moment) -> frozenset[Condition]:
+    """Return all that is true in one second."""
+    witnesses = moment.witnesses
+    local = (
+        local_condition(node, fault)
+        for node, entry in witnesses.row.items()
+        for fault in entry.seen.faults
+        if entry.is_fresh
+    )
+    muted = (peer for seen in witnesses.seen.values() for peer in seen.overridden | seen.in_maintenance)
+    return frozenset(
+        (
+            *((topic, "") for topic in _of_cluster(moment)),
+            *(_of_members(moment) if moment.is_proven else ()),
+            *((sign, peer) for peer, sign in witnesses.signs),
+            *((Topic.MUTED, peer) for peer in muted),
+            *local,
+        )
+    )
+
+
+def _of_cluster(moment: Moment) -> Iterator[str]:
+    if not moment.witnesses.seen:
+        return
+    work, obstacle, is_hesitating = moment.writes
+    is_leader_silent = moment.sights.get(moment.leader or "") is Sight.SUSPECT
+    topics = {
+        work: True,
+        obstacle or "": obstacle is not None,
+        Topic.WORKING: work in WORKING,
+        Topic.BAD: work in {Work.SLOW, Work.BLOCKED},
+        Topic.INTERRUPTED: work is Work.BLOCKED or is_hesitating or is_leader_silent,
+        Topic.IN_DOUBT: work is Work.BLOCKED or obstacle in DOUBTS,
+        Topic.UNPROVEN: not moment.is_proven,
+        Topic.AT_RISK: work is not Work.BLOCKED and moment.is_at_risk,
+    }
+    yield from (topic for topic, is_true in topics.items() if is_true)
+
+
+def _of_members(moment: Moment) -> Iterator[Condition]:
+    if moment.leader:
+        yield Topic.LEADS, moment.leader
+    yield from ((Topic.WELL, peer) for peer, sight in moment.sights.items() if sight is Sight.WELL)
+    yield from ((Topic.LINK_FAILS, link_subject(link)) for link in moment.broken)
+    for peer, fault in moment.faults.items():
+        yield Topic.OUT, peer
+        yield kind_topic(fault.kind), peer
+        if fault.kind in STOPPED or fault.kind is Kind.LEFT:
+            yield Topic.STOPPED, peer

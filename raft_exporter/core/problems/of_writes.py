@@ -1,0 +1,131 @@
+"""The one problem about writes: they are blocked, may stop, keep stopping, or can't be checked."""
+
+from collections.abc import Iterator
+from typing import Final, NamedTuple
+
+from raft_exporter.core.moment import Moment
+from raft_exporter.core.observation import UNNAMED, Symptom
+from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, STUCK_AFTER
+from raft_exporter.core.past import STEADY, Past, Topic
+from raft_exporter.core.problems.problem import WRITES, Problem, cause_named, is_muted
+from raft_exporter.core.witnesses import most_common
+from raft_exporter.core.writes import DOUBTS, WORKING, Obstacle, Work
+from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.checks import connections, leader, writes_unknown
+from raft_exporter.health.checks.check import Cause, HealthCheck, Subject
+from raft_exporter.health.checks.leader import APPLY_STALLED, LEADER_STALLED, LEADER_UNRESPONSIVE, NO_LEADER
+from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
+
+BETWEEN_OUTAGES: Final = 10
+"""Seconds for which writes must work between two outages. With fewer, the two are one."""
+_ANY_OUTAGE: Final = 35
+"""Seconds after which any outage pages. A write probe fails after 5 s, and routine work reaches 26 s."""
+_CONFIRMED: Final = 2
+"""Seconds for which an obstacle must last in any case, because the observations arrive in any order."""
+_ELECTION: Final = 5.5
+"""HeartbeatTimeouts within which a healthy cluster elects a leader."""
+
+
+class _Row(NamedTuple):
+    """An obstacle pages after ``wait`` seconds, and ``timeouts`` times the HeartbeatTimeout."""
+
+    check: HealthCheck
+    wait: float
+    timeouts: float = 0.0
+    cause: Cause | None = None
+
+
+_ROWS: Final = {
+    Obstacle.QUORUM_LOST: _Row(QUORUM_LOST, _CONFIRMED),
+    Obstacle.NO_LEADER: _Row(NO_LEADER, 0, _ELECTION),
+    Obstacle.LEADER_FROZEN: _Row(LEADER_STALLED, -1, _ELECTION),
+    Obstacle.LEADER_STALLED: _Row(LEADER_STALLED, 3),
+    Obstacle.MOST_EXPIRED: _Row(LEADER_UNRESPONSIVE, 10, cause=leader.MOST_EXPIRED),
+    Obstacle.NOT_SERVING: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER),
+    Obstacle.NOT_APPLYING: _Row(APPLY_STALLED, 30 - STUCK_AFTER),
+    Obstacle.NOT_COMMITTING: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.NO_COMMITS),
+    Obstacle.NOT_FORWARDED: _Row(LEADER_UNRESPONSIVE, 25, cause=connections.NOT_FORWARDED),
+    Obstacle.LEADER_UNREACHABLE: _Row(LEADER_UNRESPONSIVE, 6, 3, connections.PORT_OF_LEADER),
+    Obstacle.LEADER_FAILED_IN_GOSSIP: _Row(LEADER_UNRESPONSIVE, 10, cause=connections.GOSSIP_OF_LEADER),
+    Obstacle.LEADER_REFUSES_CLIENTS: _Row(LEADER_UNRESPONSIVE, 10),
+    Obstacle.LEADER_API_DOWN: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER, cause=leader.API_DOWN),
+    Obstacle.PROBES_FAIL: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.PROBES_FAIL),
+    Obstacle.PROBES_LATE: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.TOO_SLOW),
+    Obstacle.ONE_PROBE_FAILS: _Row(WRITES_UNKNOWN, _ANY_OUTAGE, cause=writes_unknown.OWN_PROBE_FAILS),
+    Obstacle.LEADER_UNSEEN: _Row(WRITES_UNKNOWN, 60 - COMMIT_COUNTS),
+    Obstacle.LEADER_UNWATCHED: _Row(WRITES_UNKNOWN, 60 - COMMIT_COUNTS),
+}
+
+
+def find(moment: Moment, past: Past) -> Iterator[Problem]:
+    """Yield the problem about writes, if there is one."""
+    obstacle = moment.writes.obstacle
+    problem = _of_obstacle(obstacle, moment, past) if obstacle else None
+    if not (problem and problem.is_due) and _keep_stopping(moment, past):
+        is_due = past.of(Topic.INTERRUPTED).calm == 0
+        yield Problem(WRITES, NO_LEADER, Gravity.OUTAGE, is_due, cause=leader.RECURRING)
+    elif problem and not (problem.peer and is_muted(problem.peer, problem.check, moment, past)):
+        yield problem
+
+
+def _of_obstacle(obstacle: Obstacle, moment: Moment, past: Past) -> Problem:
+    row, work = _ROWS[obstacle], moment.writes.work
+    wait = row.wait + row.timeouts * moment.witnesses.settings.heartbeat_timeout
+    lasted = past.of(obstacle).lasted
+    if obstacle in DOUBTS:
+        # A new sidecar beside a sealed server may see the only one. Prometheus then believes the others.
+        needs_keys = not moment.witnesses.voters and moment.witnesses.showing(Symptom.NEEDS_KEYS)
+        is_due = past.of(Topic.IN_DOUBT).lasted >= (_CONFIRMED if needs_keys else wait)
+    elif work in WORKING:
+        is_due = lasted >= wait + BETWEEN_OUTAGES  # the probes' last successes may be from before the fault
+    else:
+        outage = past.of(Work.BLOCKED).episode(BETWEEN_OUTAGES).total if work is Work.BLOCKED else 0
+        is_due = lasted >= wait or outage >= _ANY_OUTAGE
+    peer = moment.leader if row.check.subject is Subject.MEMBER and moment.leader != UNNAMED else ""
+    cause = row.cause or _cause(obstacle, moment)
+    is_due &= lasted >= _CONFIRMED
+    return Problem(WRITES, row.check, _gravity(obstacle, work), is_due, peer or "", cause=cause)
+
+
+def _gravity(obstacle: Obstacle, work: Work) -> Gravity:
+    if obstacle in DOUBTS:
+        return Gravity.UNKNOWN
+    if work in WORKING:
+        return Gravity.MAY_STOP
+    return Gravity.NO_QUORUM if obstacle is Obstacle.QUORUM_LOST else Gravity.OUTAGE
+
+
+def _cause(obstacle: Obstacle, moment: Moment) -> Cause | None:
+    """Return the cause of an obstacle that has several."""
+    witnesses, leading = moment.witnesses, moment.leader or ""
+    match obstacle:
+        case Obstacle.NOT_SERVING if witnesses.settings.has_seal:
+            return leader.AUDIT
+        case Obstacle.LEADER_REFUSES_CLIENTS:
+            causes = leader.REFUSES_CLIENTS.items()
+            return next(cause for sign, cause in causes if sign and leading in witnesses.showing(sign))
+        case Obstacle.LEADER_UNWATCHED if leading not in witnesses.seen:
+            return writes_unknown.LEADER_UNWATCHED
+        case Obstacle.LEADER_UNSEEN | Obstacle.LEADER_UNWATCHED:
+            names = (seen.why_blind for seen in witnesses.seen.values() if seen.why_blind)
+            usual = writes_unknown.NO_COMMIT_SEEN if leading else None
+            return cause_named(WRITES_UNKNOWN, most_common(names, "")) or usual
+    return None
+
+
+def _keep_stopping(moment: Moment, past: Past) -> bool:
+    """Return whether writes keep stopping, although each outage is too short for a page.
+
+    A rolling restart interrupts writes once for each voter. So it takes two more interruptions in five
+    minutes, which fill a quarter of their time. Five blocked minutes of fifteen count too.
+    """
+    paged_until = past.of(Topic.PAGED, STEADY).end
+    blocked = past.of(Work.BLOCKED).last(900).since(paged_until)
+    if blocked.total >= 270 and blocked.calm < 60:
+        return True
+    pauses = past.of(Topic.INTERRUPTED).last(300).since(paged_until).at_least(_CONFIRMED)
+    if len(pauses.spans) < min(len(moment.witnesses.voters), 5) + 2 or pauses.calm >= BETWEEN_OUTAGES:
+        return False
+    longest = max(pauses.lengths)
+    return 4 * (pauses.total - longest) >= pauses.end - pauses.start - longest
