@@ -1,6 +1,7 @@
 """Delivers the scrapes of a replay, and lets the examination's judges rate the result against the truth."""
 
 from copy import deepcopy
+from dataclasses import replace
 from math import inf
 
 from lab.delivery.setups import AFTERWARDS, Setup, deliver_scrapes
@@ -33,11 +34,20 @@ def violations(history, recording):
 
 
 def _wrong_durations(history):
+    """A length may also be that of the failures through most servers, even if those were impaired.
+
+    For example, a blocked gossip port impairs all servers, and writes fail through each follower.
+    """
+    also_wrong = [message for message, _ in _wrong_lengths(replace(history, absences=[]))]
+    for message, why in _wrong_lengths(history):
+        if message in also_wrong:
+            yield judge.Violation(Rule.NUMBERS_ARE_TRUE, message.at, f"{message} But {why}")
+
+
+def _wrong_lengths(history):
     spans = (each for each in failing_writes(history) if each.ended - each.began >= BLOCKED)
     outages = union([(each.began, each.ended) for each in spans])
-    delay = Setup(round(history.scrape_interval)).delay
-    for message, why in wrong_lengths(history.heard, outages, delay):
-        yield judge.Violation(Rule.NUMBERS_ARE_TRUE, message.at, f"{message} But {why}")
+    return wrong_lengths(history.heard, outages, Setup(round(history.scrape_interval)).delay)
 
 
 def history_of(recording, replayed):

@@ -55,6 +55,9 @@ vault-revoked-token:
   has: write_probe=1
   wrong:
     RaftWritesUnknown is resolved. Writes work again, after less than a minute. All voters work. But the outage took 88 s: Without a token, the sidecars notice the outage late, and count only from then.
+vault-data-destroyed:
+  story: Most servers lose their data, and the operator follows the recovery plan.
+  has: write_probe=1
 
 openbao-restarts-and-hung-disk:
   story: The documented loop restarts and unseals each server, and then the leader's disk hangs.
@@ -94,6 +97,13 @@ openbao-audit-log-hangs:
 openbao-two-hosts-blocked:
   story: Firewalls block the Raft ports of two hosts.
   has: write_probe=1
+openbao-stays-sealed:
+  story: A server restarts while its auto-unseal does not work.
+  variant: transit
+  has: write_probe=1
+openbao-incoming-blocked:
+  story: A firewall blocks the connections to one host's Raft port.
+  has: write_probe=1
 
 consul-leader-isolated:
   story: The leader's host is cut off from the others.
@@ -123,6 +133,19 @@ consul-second-cluster:
     RaftQuorumAtRisk in second-cluster, but all servers were back: The same page.
     ? 'in second-cluster, that was not true in the last 21 s: RaftQuorumAtRisk: One more failure stops writes. A voter left the cluster. Run raft-exporter health on a host of the cluster to see the present state.'
     : The same page.
+consul-gossip-blocked:
+  story: A firewall blocks a server's gossip port.
+consul-certificate-of-other-ca:
+  story: A server restarts with a certificate of another CA.
+  has: write_probe=1
+consul-leader-crashes-once:
+  story: The leader crashes, and its supervisor starts it again.
+  has: write_probe=1
+consul-removed-voter-stays-dead:
+  story: One of five voters dies, and the autopilot removes it.
+  has: voters=5,write_probe=1
+consul-raft-ports-cut:
+  story: No server can reach the Raft port of another one.
 
 nomad-refresh-beside-dead-voter:
   story: One of five voters is dead, and a new host replaces another one.
@@ -150,6 +173,16 @@ nomad-unannounced-restarts:
   has: write_probe=1
 nomad-host-dead-store-lost:
   story: A host is dead, and another host's sidecar restarts without its database.
+  has: write_probe=1
+nomad-leader-disk-full:
+  story: The leader's disk fills up.
+nomad-followers-cannot-forward:
+  story: No follower can forward a request to the leader.
+  has: write_probe=1
+nomad-snapshot-restore:
+  story: An operator restores a snapshot into the running cluster.
+nomad-large-packets-lost:
+  story: The network loses large packets.
   has: write_probe=1
 
 go-follower-killed:
