@@ -38,8 +38,8 @@ def _wrong_durations(history):
 
     For example, a blocked gossip port impairs all servers, and writes fail through each follower.
     """
-    also_wrong = [message for message, _ in _wrong_lengths(replace(history, absences=[]))]
-    for message, why in _wrong_lengths(history):
+    also_wrong = [message for message, _ in _wrong_lengths(history)]
+    for message, why in _wrong_lengths(replace(history, absences=[])):
         if message in also_wrong:
             yield judge.Violation(Rule.NUMBERS_ARE_TRUE, message.at, f"{message} But {why}")
 

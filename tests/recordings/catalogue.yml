@@ -135,6 +135,8 @@ consul-second-cluster:
     : The same page.
 consul-gossip-blocked:
   story: A firewall blocks a server's gossip port.
+  wrong:
+    RaftLeaderUnresponsive is resolved. Writes work again, after about 100 seconds. All voters work. But the outage took 78 s: Without the write probe, the sidecars count until their problem ends. The followers forward writes again before that.
 consul-certificate-of-other-ca:
   story: A server restarts with a certificate of another CA.
   has: write_probe=1
