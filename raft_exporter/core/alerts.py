@@ -6,9 +6,9 @@ An incident notifies once, and again if it becomes graver, or needs another firs
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Sight
-from raft_exporter.core.problems.problem import LINKS, RISK, WRITES, Problem
+from raft_exporter.core.problems.problem import LINKS, RISK, WRITES, PresentProblem
 from raft_exporter.core.writes import WORKING
 from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
 from raft_exporter.health.alerts.gravity import Gravity
@@ -23,14 +23,14 @@ type Labels = tuple[str, str, tuple[str, ...], bool]
 class Alert(NamedTuple):
     """An open alert. It outlasts its problem by a minute, so that a relapse sends nothing."""
 
-    opened: Problem
+    opened: PresentProblem
     """The problem that has given it its labels."""
     worsened: bool
     """Whether it follows an open alert that has the same labels, and a milder effect."""
     since: int
     is_proven: bool
     """False while it is a suspicion, which Prometheus can overrule."""
-    latest: Problem
+    latest: PresentProblem
     """The last problem for which it has stood. That one gives it its texts."""
     latest_since: int
     own_at: int
@@ -54,7 +54,7 @@ class Alert(NamedTuple):
 
 
 def next_alerts(
-    alerts: Sequence[Alert], problems: Sequence[Problem], moment: Moment, now: int
+    alerts: Sequence[Alert], problems: Sequence[PresentProblem], moment: ClusterMoment, now: int
 ) -> tuple[Alert, ...]:
     """Return the open alerts one second later, the oldest first."""
     present = {problem.subject: problem for problem in problems}
@@ -70,7 +70,7 @@ def next_alerts(
 
 
 def _updated(
-    alert: Alert, alerts: Sequence[Alert], problem: Problem | None, moment: Moment, now: int
+    alert: Alert, alerts: Sequence[Alert], problem: PresentProblem | None, moment: ClusterMoment, now: int
 ) -> Alert:
     """Of the alerts about one subject, only one goes on: that of the present problem, or else the newest."""
     rivals = [each for each in alerts if each.opened.subject == alert.opened.subject]
@@ -89,7 +89,7 @@ def _updated(
     )
 
 
-def _may_last(problem: Problem, moment: Moment) -> bool:
+def _may_last(problem: PresentProblem, moment: ClusterMoment) -> bool:
     """Return whether a problem may be missing only because its evidence is. Less evidence repairs nothing."""
     if problem.local:
         node = problem.local[0]
@@ -112,7 +112,9 @@ def _held_for(alert: Alert, alerts: Sequence[Alert]) -> float:
     return HELD if alert.opened.check.delivery.is_held and not is_inhibited else 1
 
 
-def _is_covered(problem: Problem, alerts: Sequence[Alert], problems: Sequence[Problem], now: int) -> bool:
+def _is_covered(
+    problem: PresentProblem, alerts: Sequence[Alert], problems: Sequence[PresentProblem], now: int
+) -> bool:
     """Return whether a person needs no message about a problem that is due."""
     same = [alert for alert in alerts if alert.opened.subject == problem.subject]
     if any(problem.is_told_by(alert.opened) for alert in same):

@@ -4,10 +4,10 @@ from typing import NamedTuple
 
 from raft_exporter.core.alerts import Labels
 from raft_exporter.core.local_faults import local_faults
-from raft_exporter.core.log import Log, Process, Streams
+from raft_exporter.core.log import Author, Log, Streams
 from raft_exporter.core.observer import observe
 from raft_exporter.core.past import Past
-from raft_exporter.core.series import Series, next_series
+from raft_exporter.core.series import ExportedAlert, next_series
 from raft_exporter.core.story import Second, Story
 from raft_exporter.health.checks.check import CheckInput
 
@@ -29,7 +29,7 @@ class Core:
 
     def __init__(self, number: int) -> None:
         self.second = Second(Past(0, 0))
-        self.series: dict[Labels, Series] = {}
+        self.series: dict[Labels, ExportedAlert] = {}
         self._number, self._node = number, ""
         self._log, self._story = Log(), Story()
 
@@ -57,7 +57,7 @@ class Core:
         seen = observe(inputs, own)._replace(
             hears=log.heard(now) | {own}, faults=frozenset(details), minutes=self.second.past.minutes
         )
-        log.add(Process(own, self._number), seen, now)
+        log.add(Author(own, self._number), seen, now)
         before, self.second = self.second, self._story.until(log, now)
         if self.second is not before:
             log.forget({own, *self.second.moment.sights}, now)

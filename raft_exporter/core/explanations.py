@@ -5,9 +5,9 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.core.faults import LOST, Kind
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Sight, Symptom
-from raft_exporter.core.problems.problem import LINKS, RISK, Problem
+from raft_exporter.core.problems.problem import LINKS, RISK, PresentProblem
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
 from raft_exporter.health.checks import causes, connections, leader, quorum
@@ -40,7 +40,7 @@ _DIRECTLY: Final = "Until then, send clients directly to the leader."
 type ByCause = Mapping[Cause, list[str]]
 
 
-def cause_of(peer: str, moment: Moment) -> Cause:
+def cause_of(peer: str, moment: ClusterMoment) -> Cause:
     """Return why a member has its fault. No other advice helps while its disk is full."""
     fault, witnesses = moment.faults[peer], moment.witnesses
     if witnesses.last_showed(peer, Symptom.FULL_DISK):
@@ -54,7 +54,7 @@ def cause_of(peer: str, moment: Moment) -> Cause:
     return _BY_NAME.get(fault.cause) or _USUAL[fault.kind]
 
 
-def explanation_of(problem: Problem, moment: Moment, inputs: CheckInput) -> Finding:
+def explanation_of(problem: PresentProblem, moment: ClusterMoment, inputs: CheckInput) -> Finding:
     """Return the members of a problem, with the sentences and the step that explain it."""
     check, faults = problem.check, moment.faults
     if check is quorum.QUORUM_LOST:
@@ -77,7 +77,7 @@ def explanation_of(problem: Problem, moment: Moment, inputs: CheckInput) -> Find
     return Finding(cause=problem.cause, members=(problem.peer,) if problem.peer else ())
 
 
-def _by_cause(peers: Collection[str], moment: Moment, inputs: CheckInput) -> ByCause:
+def _by_cause(peers: Collection[str], moment: ClusterMoment, inputs: CheckInput) -> ByCause:
     """Return the faulty members by their cause, without those that only a failed link affects."""
     found: dict[Cause, list[str]] = {}
     for peer in sorted(peers, key=inputs.name):
@@ -111,7 +111,7 @@ def _of_members(
     return Finding(members=members, specific_summary=summary, specific_step=step, detail=detail)
 
 
-def _with_links(finding: Finding, moment: Moment, inputs: CheckInput, last: str = "") -> Finding:
+def _with_links(finding: Finding, moment: ClusterMoment, inputs: CheckInput, last: str = "") -> Finding:
     """Return a finding that also names the failed links, and where to look for their cause."""
     links = moment.links
     if not links.failed or not links.running <= inputs.state.members.keys():
@@ -122,7 +122,7 @@ def _with_links(finding: Finding, moment: Moment, inputs: CheckInput, last: str 
     )
 
 
-def _lost_quorum(moment: Moment, inputs: CheckInput) -> Finding:
+def _lost_quorum(moment: ClusterMoment, inputs: CheckInput) -> Finding:
     voters = moment.witnesses.voters
     lost = [peer for peer in voters if peer in moment.faults and moment.faults[peer].kind in LOST]
     finding = _of_members(_by_cause(lost, moment, inputs), inputs, quorum.WITHOUT_QUORUM, quorum.LAST_RESORT)
@@ -132,7 +132,7 @@ def _lost_quorum(moment: Moment, inputs: CheckInput) -> Finding:
     return _with_links(finding._replace(detail=detail), moment, inputs, causes.KEEP_DATA)
 
 
-def _risk(problem: Problem, moment: Moment, inputs: CheckInput) -> Finding:
+def _risk(problem: PresentProblem, moment: ClusterMoment, inputs: CheckInput) -> Finding:
     found = _by_cause(problem.missing, moment, inputs)
     finding = _of_members(found, inputs, quorum.WHILE_AT_RISK, quorum.NO_RESTART)
     if any(moment.witnesses.members[peer].abandoned for peer in problem.missing):
@@ -140,7 +140,7 @@ def _risk(problem: Problem, moment: Moment, inputs: CheckInput) -> Finding:
     return _with_links(finding, moment, inputs, _NO_RESTART)
 
 
-def _no_leader(moment: Moment, inputs: CheckInput) -> Finding:
+def _no_leader(moment: ClusterMoment, inputs: CheckInput) -> Finding:
     """Return the first cause that can prevent an election."""
     voters, signs = moment.witnesses.voters, moment.witnesses.signs
     observed = (

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Mapping
 from enum import StrEnum, auto
 from typing import Final, NamedTuple
 
-from raft_exporter.core.observation import UNNAMED, Crashes, Entries, MemberView, Seat, Sight, Symptom
+from raft_exporter.core.observation import UNNAMED, Crashes, Entries, Position, SeenMember, Sight, Symptom
 from raft_exporter.core.witnesses import Witnesses, most_common
 
 
@@ -29,7 +29,7 @@ class Kind(StrEnum):
     """It works at present, but keeps going offline."""
 
 
-class Fault(NamedTuple):
+class MemberFault(NamedTuple):
     """The fault of one member, with the name of its cause if a sidecar sees one."""
 
     kind: Kind
@@ -83,14 +83,14 @@ def leader_of(witnesses: Witnesses, sights: Mapping[str, Sight]) -> str | None:
     return max(valid)[2] if valid else "" if claims else None
 
 
-def fault_of(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> Fault | None:
+def fault_of(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> MemberFault | None:
     """Return why the cluster can't rely on a member, or None if nothing shows that."""
     views = witnesses.views_of(peer)
     kind = _kind(peer, sight, leader, witnesses)
     if kind is None:
         return None
     agreeing = {node: view.cause for node, view in views.items() if view.sight is sight and view.cause}
-    return Fault(kind, agreeing.get(peer) or most_common(agreeing.values(), ""))
+    return MemberFault(kind, agreeing.get(peer) or most_common(agreeing.values(), ""))
 
 
 def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> Kind | None:
@@ -102,7 +102,7 @@ def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> 
     candidates = (
         (Kind.CATCHING_UP, is_restoring),
         (_OF_SIGHT.get(sight), sight in _OF_SIGHT),
-        (Kind.LEFT, witnesses.members[peer].seat is Seat.VACANT and not is_behind),
+        (Kind.LEFT, witnesses.members[peer].seat is Position.VACANT and not is_behind),
         (Kind.CUT_OFF, bool(leader) and peer != leader and _is_cut_off(peer, witnesses)),
         (Kind.CATCHING_UP, entries is Entries.CATCHING_UP),
         (Kind.NO_ENTRIES, entries is Entries.NOT_GROWING),
@@ -112,7 +112,7 @@ def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> 
     return next((kind for kind, applies in candidates if applies), None)
 
 
-def crashes_of(views: Iterable[MemberView]) -> Crashes:
+def crashes_of(views: Iterable[SeenMember]) -> Crashes:
     """Return how often a member has gone offline, as most sidecars have counted."""
     return most_common((view.crashes for view in views), Crashes.RARELY)
 

@@ -9,7 +9,7 @@ from collections.abc import Collection, Mapping
 from math import inf
 from typing import Final, NamedTuple
 
-from raft_exporter.core.observation import Observation
+from raft_exporter.core.observation import SidecarObservation
 
 WINDOW: Final = 900
 """Seconds for which the log keeps a change."""
@@ -19,24 +19,24 @@ _DRIFT: Final = 1.0
 """Seconds by which the difference of two clocks must change until a copy follows. Reports vary in delay."""
 
 
-class Change(NamedTuple):
+class LogChange(NamedTuple):
     """From the time ``at`` on, a sidecar has seen something else. None: it was paused, and saw nothing."""
 
     at: float
-    seen: Observation | None
+    seen: SidecarObservation | None
 
 
-class Entry(NamedTuple):
+class LogEntry(NamedTuple):
     """A sidecar's last observation before some time, and whether it was still fresh then."""
 
-    seen: Observation
+    seen: SidecarObservation
     is_fresh: bool
 
 
 class Stream(NamedTuple):
     """The observations of one process, which has confirmed the last one at the time ``until``."""
 
-    changes: tuple[Change, ...]
+    changes: tuple[LogChange, ...]
     until: float
     offset: float = 0.0
     """What the holder of this copy adds to a time of the stream, to get one of its own clock."""
@@ -51,13 +51,13 @@ class Stream(NamedTuple):
         """The time ``until``, by the holder's clock."""
         return self.until + self.offset
 
-    def entry_at(self, time: float) -> Entry | None:
+    def entry_at(self, time: float) -> LogEntry | None:
         """Return the entry for a time of the holder. None before the first observation."""
         time, confirmed_at = time - self.offset, self.until
         for index in reversed(range(self.count_until(time))):
             change = self.changes[index]
             if change.seen is not None:
-                return Entry(change.seen, time <= confirmed_at + FRESH)
+                return LogEntry(change.seen, time <= confirmed_at + FRESH)
             confirmed_at = change.at
         return None
 
@@ -66,15 +66,15 @@ class Stream(NamedTuple):
         return bisect_right(self.changes, time, key=lambda change: change.at)
 
 
-class Process(NamedTuple):
+class Author(NamedTuple):
     """One process of a node's sidecar. The ``number`` tells it from the other processes of that sidecar."""
 
     node: str
     number: int
 
 
-type Streams = Mapping[Process, Stream]
-type Row = dict[str, Entry]
+type Streams = Mapping[Author, Stream]
+type Row = dict[str, LogEntry]
 """The entry of each node's sidecar at one time."""
 
 
@@ -82,7 +82,7 @@ class Log:
     """One sidecar's copy of the log."""
 
     def __init__(self) -> None:
-        self.streams: dict[Process, Stream] = {}
+        self.streams: dict[Author, Stream] = {}
         """The oldest stream comes first."""
         self.changed_from = inf
         """The earliest time whose row has changed. The reader resets it."""
@@ -92,15 +92,15 @@ class Log:
         """The time of the oldest change. Infinite for an empty log."""
         return min((stream.start for stream in self.streams.values()), default=inf)
 
-    def add(self, process: Process, seen: Observation, now: float) -> None:
+    def add(self, process: Author, seen: SidecarObservation, now: float) -> None:
         """Add an observation of this sidecar."""
         stream = self.streams.get(process) or Stream((), now)
         changes = stream.changes
         if now - stream.until > FRESH:
-            changes += (Change(stream.until, None),)
+            changes += (LogChange(stream.until, None),)
         if not changes or changes[-1].seen != seen:
             # The last two changes before the window have the observation with which the window begins.
-            changes = (*changes[max(stream.count_until(now - WINDOW) - 2, 0) :], Change(now, seen))
+            changes = (*changes[max(stream.count_until(now - WINDOW) - 2, 0) :], LogChange(now, seen))
         self._put(process, Stream(changes, now))
 
     def merge(self, streams: Streams, shift: float) -> None:
@@ -127,7 +127,7 @@ class Log:
         """Return the nodes whose sidecars have a fresh observation."""
         return frozenset(each.node for each, stream in self.streams.items() if now <= stream.end + FRESH)
 
-    def _put(self, process: Process, new: Stream) -> None:
+    def _put(self, process: Author, new: Stream) -> None:
         old, self.streams[process] = self.streams.get(process), new
         if old is None or old.offset != new.offset:
             self.streams = dict(sorted(self.streams.items(), key=lambda item: item[1].start))

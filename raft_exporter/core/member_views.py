@@ -4,7 +4,7 @@ from typing import Final
 
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.core.observation import Crashes, Entries, MemberView, Seat, Sight
+from raft_exporter.core.observation import Crashes, Entries, Position, SeenMember, Sight
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.checks.members import WITHOUT_ENTRIES, crashes_daily
@@ -29,11 +29,11 @@ _BY_REASON: Final = {
 """The reasons that say more than their state."""
 
 
-def member_views(inputs: CheckInput) -> frozendict[str, MemberView]:
+def member_views(inputs: CheckInput) -> frozendict[str, SeenMember]:
     """Return the view of each member, and of each voter that has left and is not replaced yet."""
     state = inputs.state
     views = {
-        peer: MemberView(Seat.VACANT, Sight.UNKNOWN, Entries.UNKNOWN, abandoned=seat.abandoned)
+        peer: SeenMember(Position.VACANT, Sight.UNKNOWN, Entries.UNKNOWN, abandoned=seat.abandoned)
         for peer, seat in state.roster.vacancies.items()
     }
     # A firewall may block only the probes of a sidecar that has never connected to another host.
@@ -44,8 +44,8 @@ def member_views(inputs: CheckInput) -> frozendict[str, MemberView]:
         sight, entries = _sight(inputs, member), _entries(inputs, member)
         cause = _cause(inputs, peer, sight, entries)
         is_unconnected = member.unconnected_for(state.thresholds, inputs.now) is not None
-        views[peer] = MemberView(
-            Seat.VOTER if member.is_voter else Seat.VACANT if peer in views else Seat.NON_VOTER,
+        views[peer] = SeenMember(
+            Position.VOTER if member.is_voter else Position.VACANT if peer in views else Position.NON_VOTER,
             sight,
             entries,
             cause.name if cause else "",

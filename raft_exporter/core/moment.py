@@ -6,36 +6,36 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.core.elections import can_elect, failed_links, is_at_risk, unusable_links
-from raft_exporter.core.faults import Fault, Kind, fault_of, leader_of, sight_of
+from raft_exporter.core.faults import Kind, MemberFault, fault_of, leader_of, sight_of
 from raft_exporter.core.log import Row
-from raft_exporter.core.observation import Seat, Sight, Symptom
+from raft_exporter.core.observation import Position, Sight, Symptom
 from raft_exporter.core.witnesses import Witnesses
-from raft_exporter.core.writes import DOUBTS, Obstacle, Writes, writes_of
+from raft_exporter.core.writes import DOUBTS, Obstacle, WriteStatus, writes_of
 from raft_exporter.health.voters.link_diagnosis import DirectedLink, LinkDiagnosis
 
 _OF_LINKS: Final = {Kind.CUT_OFF, Kind.CATCHING_UP, Kind.NO_ENTRIES, Kind.CANNOT_CONNECT}
 """The faults that a failed link can cause."""
 
 
-class Moment(NamedTuple):
+class ClusterMoment(NamedTuple):
     """The state of the cluster in one second."""
 
     witnesses: Witnesses
     sights: Mapping[str, Sight]
     leader: str | None
     """Empty if the cluster has no leader, and None if no sidecar can tell."""
-    faults: Mapping[str, Fault]
+    faults: Mapping[str, MemberFault]
     links: LinkDiagnosis
     broken: Set[DirectedLink]
     """The links on which an election can't rely."""
-    writes: Writes
+    writes: WriteStatus
     is_proven: bool
     """False if the sidecars that are not heard may belong to a working majority."""
 
     @property
     def seats(self) -> list[str]:
         """The voters, and the former voters that are not replaced yet."""
-        return [peer for peer, view in self.witnesses.members.items() if view.seat is not Seat.NON_VOTER]
+        return [peer for peer, view in self.witnesses.members.items() if view.seat is not Position.NON_VOTER]
 
     @property
     def hears_most(self) -> bool:
@@ -64,7 +64,7 @@ class Moment(NamedTuple):
         return is_weakened and is_at_risk(self.witnesses.voters, self.faults.keys(), self.broken)
 
 
-def assess(row: Row) -> Moment:
+def assess(row: Row) -> ClusterMoment:
     """Return what the observations of one second say."""
     witnesses = Witnesses(row)
     sights = {peer: sight_of(peer, witnesses) for peer in witnesses.members}
@@ -73,10 +73,12 @@ def assess(row: Row) -> Moment:
     found = ((peer, fault_of(peer, sight, leader, witnesses)) for peer, sight in sights.items())
     faults = {peer: fault for peer, fault in found if fault}
     if len(witnesses.voters) == FAULT_TOLERANT and len(links.outgoing) == 1:
-        faults = dict.fromkeys(links.outgoing, Fault(Kind.CANNOT_CONNECT)) | faults
+        faults = dict.fromkeys(links.outgoing, MemberFault(Kind.CANNOT_CONNECT)) | faults
     writes = writes_of(witnesses, leader, faults, links)
     broken = unusable_links(links, witnesses)
-    return Moment(witnesses, sights, leader, faults, links, broken, writes, _is_proven(witnesses, writes))
+    return ClusterMoment(
+        witnesses, sights, leader, faults, links, broken, writes, _is_proven(witnesses, writes)
+    )
 
 
 def _still_follow(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str]:
@@ -96,7 +98,7 @@ def _hears_most(witnesses: Witnesses) -> bool:
     return bool(voters) and len(set(voters) - witnesses.seen.keys()) < majority(len(voters))
 
 
-def _is_proven(witnesses: Witnesses, writes: Writes) -> bool:
+def _is_proven(witnesses: Witnesses, writes: WriteStatus) -> bool:
     if writes.obstacle is Obstacle.NO_LEADER:
         blind = set(witnesses.showing(Symptom.API_LOST)) - set(witnesses.showing(Symptom.SEALED))
         may_follow = [each for each in witnesses.voters if each not in witnesses.seen or each in blind]

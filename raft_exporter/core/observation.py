@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.evidence import Sign
 
 
-class Seat(StrEnum):
+class Position(StrEnum):
     """The place of a member in the cluster."""
 
     VOTER = auto()
@@ -51,10 +51,10 @@ class Crashes(StrEnum):
     OFTEN = auto()
 
 
-class MemberView(NamedTuple):
+class SeenMember(NamedTuple):
     """What one sidecar sees of one member."""
 
-    seat: Seat = Seat.VOTER
+    seat: Position = Position.VOTER
     sight: Sight = Sight.WELL
     entries: Entries = Entries.KEEPS_UP
     cause: str = ""
@@ -119,7 +119,7 @@ class LocalFault(NamedTuple):
     attempt: float = 0.0
 
 
-class Settings(NamedTuple):
+class ObservedSettings(NamedTuple):
     """The settings of a sidecar and its server on which a decision depends. Times are in seconds."""
 
     heartbeat_timeout: float = 1.0
@@ -140,10 +140,10 @@ UNNAMED: Final = "?"
 """Stands for a leader whose id no source shows."""
 
 
-class Observation(NamedTuple):
+class SidecarObservation(NamedTuple):
     """All that one sidecar tells the others."""
 
-    members: frozendict[str, MemberView] = frozendict()
+    members: frozendict[str, SeenMember] = frozendict()
     """Empty if the sidecar does not know the members, or its server is not one of them."""
     hears: frozenset[str] = frozenset()
     """The members whose sidecars' observations arrive here."""
@@ -159,6 +159,6 @@ class Observation(NamedTuple):
     """The name of the cause, if the sidecar can't see a leader or a commit."""
     overridden: frozenset[str] = frozenset()
     in_maintenance: frozenset[str] = frozenset()
-    settings: Settings = Settings()
+    settings: ObservedSettings = ObservedSettings()
     minutes: frozendict[Condition, int] = frozendict()
     """For how long each fault has lasted that may be older than the log."""

@@ -1,4 +1,4 @@
-"""Reduces all that one sidecar knows to an :class:`Observation`."""
+"""Reduces all that one sidecar knows to an :class:`SidecarObservation`."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -6,7 +6,14 @@ from typing import Final
 from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
 from raft_exporter.core.local_faults import cannot_tell
 from raft_exporter.core.member_views import member_views
-from raft_exporter.core.observation import UNNAMED, Observation, Probe, Settings, SignAt, Symptom
+from raft_exporter.core.observation import (
+    UNNAMED,
+    ObservedSettings,
+    Probe,
+    SidecarObservation,
+    SignAt,
+    Symptom,
+)
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.connections import failed_in_gossip
 from raft_exporter.health.checks.writes_unknown import why_blind
@@ -28,13 +35,13 @@ _QUICK: Final = 1.0
 """Seconds within which a write is quick. Between distant regions, it needs 0.3 s, or 0.7 s if forwarded."""
 
 
-def observe(inputs: CheckInput, own: str) -> Observation:
+def observe(inputs: CheckInput, own: str) -> SidecarObservation:
     """Return what the sidecar of the node ``own`` sees, without the fields that the core itself adds."""
     state, sidecar, leader = inputs.state, inputs.sidecar, _leader(inputs)
     is_outside = state.was_removed or state.identities.is_outsider or inputs.is_never_initialized
     overrides = all_overrides(state, inputs.now)
     cause = why_blind(inputs).cause
-    return Observation(
+    return SidecarObservation(
         members=member_views(inputs) if state.knows_members and not is_outside else frozendict(),
         leader=leader,
         term=state.node.leader_term or 0,
@@ -44,7 +51,7 @@ def observe(inputs: CheckInput, own: str) -> Observation:
         why_blind=cause.name if cause else "",
         overridden=frozenset(each.peer for each in overrides if not each.until_online),
         in_maintenance=frozenset(each.peer for each in overrides if each.until_online),
-        settings=Settings(
+        settings=ObservedSettings(
             state.thresholds.heartbeat_timeout,
             state.thresholds.join_grace,
             sidecar.restart_time,

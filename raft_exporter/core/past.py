@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from raft_exporter.core.faults import STOPPED, Kind
 from raft_exporter.core.log import WINDOW
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Condition, LocalFault, Sight
 from raft_exporter.core.writes import DOUBTS, WORKING, Work
 
@@ -47,7 +47,7 @@ class Topic(StrEnum):
 STEADY: Final = "steady"
 
 
-class Span(NamedTuple):
+class TimeSpan(NamedTuple):
     """The seconds from ``start`` up to ``end``, which is infinite while the condition is true."""
 
     start: float
@@ -57,7 +57,7 @@ class Span(NamedTuple):
 class Trace(NamedTuple):
     """The times in which one condition was true, as seen at the time ``now``."""
 
-    spans: tuple[Span, ...]
+    spans: tuple[TimeSpan, ...]
     now: float
 
     @property
@@ -92,7 +92,9 @@ class Trace(NamedTuple):
 
     def since(self, time: float) -> Trace:
         """Return the part after a time."""
-        return Trace(tuple(Span(max(start, time), end) for start, end in self.spans if end > time), self.now)
+        return Trace(
+            tuple(TimeSpan(max(start, time), end) for start, end in self.spans if end > time), self.now
+        )
 
     def last(self, seconds: float) -> Trace:
         """Return the part in the last ``seconds``."""
@@ -116,7 +118,7 @@ class Past(NamedTuple):
 
     began: int
     now: int
-    spans: Mapping[Condition, tuple[Span, ...]] = frozendict()
+    spans: Mapping[Condition, tuple[TimeSpan, ...]] = frozendict()
     true: frozenset[Condition] = frozenset()
 
     def of(self, topic: str, subject: str = "") -> Trace:
@@ -132,12 +134,12 @@ class Past(NamedTuple):
             key: _recent(each, now) for key, each in self.spans.items() if each[-1].end > now - _FORGOTTEN
         }
         for key in self.true - true:
-            spans[key] = (*spans[key][:-1], Span(spans[key][-1].start, now))
+            spans[key] = (*spans[key][:-1], TimeSpan(spans[key][-1].start, now))
         for key in true - self.true:
-            spans[key] = (*spans.get(key, ()), Span(now))
+            spans[key] = (*spans.get(key, ()), TimeSpan(now))
         for key in true & minutes.keys():
             if (start := now - 60 * minutes[key]) < spans[key][-1].start:
-                spans[key] = (Span(start),)
+                spans[key] = (TimeSpan(start),)
         return Past(self.began, now, spans, true)
 
     @property
@@ -151,7 +153,7 @@ _OUTLIVE_THE_LOG: Final = {Work.BLOCKED, Topic.OUT}
 """The topics whose start matters after 15 minutes: for the length of an outage, and the restart time."""
 
 
-def _recent(spans: tuple[Span, ...], now: int) -> tuple[Span, ...]:
+def _recent(spans: tuple[TimeSpan, ...], now: int) -> tuple[TimeSpan, ...]:
     return tuple(span for span in spans if span.end > now - WINDOW) or spans[-1:]
 
 
@@ -170,7 +172,7 @@ def local_condition(node: str, fault: LocalFault) -> Condition:
     return fault.check, f"{node} {fault.peer} {fault.attempt}"
 
 
-def conditions_of(moment: Moment) -> frozenset[Condition]:
+def conditions_of(moment: ClusterMoment) -> frozenset[Condition]:
     """Return all that is true in one second."""
     witnesses = moment.witnesses
     local = (
@@ -191,7 +193,7 @@ def conditions_of(moment: Moment) -> frozenset[Condition]:
     )
 
 
-def _of_cluster(moment: Moment) -> Iterator[str]:
+def _of_cluster(moment: ClusterMoment) -> Iterator[str]:
     if not moment.witnesses.seen:
         return
     work, obstacle, is_hesitating = moment.writes
@@ -209,7 +211,7 @@ def _of_cluster(moment: Moment) -> Iterator[str]:
     yield from (topic for topic, is_true in topics.items() if is_true)
 
 
-def _of_members(moment: Moment) -> Iterator[Condition]:
+def _of_members(moment: ClusterMoment) -> Iterator[Condition]:
     if moment.leader:
         yield Topic.LEADS, moment.leader
     yield from ((Topic.WELL, peer) for peer, sight in moment.sights.items() if sight is Sight.WELL)

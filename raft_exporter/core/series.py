@@ -23,7 +23,7 @@ from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 _JUDGES: Final = Witness.MOST_REPORTS
 
 
-class Series(NamedTuple):
+class ExportedAlert(NamedTuple):
     """An alert as this sidecar exports it."""
 
     alert: Alert
@@ -60,8 +60,8 @@ def repair_of(second: Second) -> Repair | None:
 
 
 def next_series(
-    exported: Mapping[Labels, Series], second: Second, own: str, inputs: CheckInput, details: Details
-) -> dict[Labels, Series]:
+    exported: Mapping[Labels, ExportedAlert], second: Second, own: str, inputs: CheckInput, details: Details
+) -> dict[Labels, ExportedAlert]:
     """Return the series by the labels of their alerts. ``exported`` are those of the last second.
 
     An alert whose problem has ended does not begin here, because a person may never have heard of it.
@@ -73,7 +73,9 @@ def next_series(
             if before or alert.latest.is_due:
                 texts = texts_of(alert.latest, second, inputs, details)
                 last_word = _if_replaced(alert, level, second, inputs)
-                series[alert.labels] = Series(alert, texts, level, TextRank.FOUND_WITH_CAUSE, last_word)
+                series[alert.labels] = ExportedAlert(
+                    alert, texts, level, TextRank.FOUND_WITH_CAUSE, last_word
+                )
         elif before and (
             witness is not Witness.ALONE or alert.opened.local or alert.opened.check.is_about_writes
         ):
@@ -108,11 +110,11 @@ def _level(alert: Alert, second: Second, own: str, witness: Witness) -> Witness 
     return witness if alert.is_proven else None
 
 
-def _outlasting(before: Series, alert: Alert, second: Second, inputs: CheckInput) -> Series:
+def _outlasting(before: ExportedAlert, alert: Alert, second: Second, inputs: CheckInput) -> ExportedAlert:
     """Return a series whose problem is not present. A repeated notification must not repeat its old step."""
     level = before.level if before.level and before.level > Witness.ALONE else None
     if alert.needed_at == second.now and level:
         return before._replace(alert=alert, rank=TextRank.REPORTED)
     rank = TextRank.REPAIRED if second.moment.writes.work in WORKING else TextRank.ENDED
     texts = before.texts._replace(text="", step=LAST_STEP)
-    return Series(alert, texts, level, rank, resolution_of(alert, second, inputs))
+    return ExportedAlert(alert, texts, level, rank, resolution_of(alert, second, inputs))

@@ -7,11 +7,11 @@ from typing import Final, NamedTuple
 
 from raft_exporter.core.alerts import Alert, next_alerts
 from raft_exporter.core.log import WINDOW, Log, Row
-from raft_exporter.core.moment import Moment, assess
+from raft_exporter.core.moment import ClusterMoment, assess
 from raft_exporter.core.observation import Condition
 from raft_exporter.core.past import STEADY, Past, Topic, conditions_of
 from raft_exporter.core.problems import problems_of
-from raft_exporter.core.problems.problem import WRITES, Problem
+from raft_exporter.core.problems.problem import WRITES, PresentProblem
 from raft_exporter.health.checks.leader import RECURRING
 
 _NOTHING: Final = assess({})
@@ -21,8 +21,8 @@ class Second(NamedTuple):
     """All that follows from the log up to one second."""
 
     past: Past
-    moment: Moment = _NOTHING
-    problems: tuple[Problem, ...] = ()
+    moment: ClusterMoment = _NOTHING
+    problems: tuple[PresentProblem, ...] = ()
     alerts: tuple[Alert, ...] = ()
 
     @property
@@ -30,7 +30,7 @@ class Second(NamedTuple):
         """The time of this second."""
         return self.past.now
 
-    def then(self, moment: Moment, conditions: frozenset[Condition]) -> Second:
+    def then(self, moment: ClusterMoment, conditions: frozenset[Condition]) -> Second:
         """Return the next second, in which the ``conditions`` of a ``moment`` are true."""
         minutes: dict[Condition, int] = {}
         for seen in moment.witnesses.seen.values():
@@ -55,7 +55,7 @@ class Story:
     def __init__(self) -> None:
         self._seconds: deque[Second] = deque(maxlen=WINDOW)
         self._row: Row = {}
-        self._assessed: tuple[Moment, frozenset[Condition]] = _NOTHING, frozenset()
+        self._assessed: tuple[ClusterMoment, frozenset[Condition]] = _NOTHING, frozenset()
 
     def until(self, log: Log, now: float) -> Second:
         """Return the last whole second before ``now``. Seconds with late observations are played again."""

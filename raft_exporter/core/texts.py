@@ -8,10 +8,10 @@ from msgspec.structs import replace
 from raft_exporter.core.alerts import Alert
 from raft_exporter.core.explanations import cause_of, explanation_of
 from raft_exporter.core.faults import LOST, Kind
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import LocalFault
 from raft_exporter.core.problems.of_writes import BETWEEN_OUTAGES
-from raft_exporter.core.problems.problem import RISK, WRITES, Problem
+from raft_exporter.core.problems.problem import RISK, WRITES, PresentProblem
 from raft_exporter.core.story import Second
 from raft_exporter.core.writes import WORKING, Obstacle, Work
 from raft_exporter.health.alerts import resolution
@@ -46,7 +46,7 @@ class Texts(NamedTuple):
     step: str
 
 
-def texts_of(problem: Problem, second: Second, inputs: CheckInput, details: Details) -> Texts:
+def texts_of(problem: PresentProblem, second: Second, inputs: CheckInput, details: Details) -> Texts:
     """Return the words for a problem of the present second."""
     state, sidecar, moment = inputs.state, inputs.sidecar, second.moment
     finding = _finding(problem, moment, inputs, details)
@@ -71,7 +71,7 @@ def texts_of(problem: Problem, second: Second, inputs: CheckInput, details: Deta
     return Texts(title, facts.text, for_system(facts.step, sidecar.instance))
 
 
-def _finding(problem: Problem, moment: Moment, inputs: CheckInput, details: Details) -> Finding:
+def _finding(problem: PresentProblem, moment: ClusterMoment, inputs: CheckInput, details: Details) -> Finding:
     if problem.check is slow_writes.COMMIT_SLOW and problem.cause is None:
         return slow_writes.explained(
             inputs, inputs.trends.slow_writes.latency, slow_writes.probed_latency(inputs)
@@ -82,7 +82,7 @@ def _finding(problem: Problem, moment: Moment, inputs: CheckInput, details: Deta
     return own._replace(members=own.members or (problem.peer,))
 
 
-def _step_about_data(problem: Problem, second: Second, inputs: CheckInput, details: Details) -> str:
+def _step_about_data(problem: PresentProblem, second: Second, inputs: CheckInput, details: Details) -> str:
     """The usual advice for an outage can destroy what is left of the data, so that must be saved first."""
     about_data = (each for each in second.problems if each.check.meaning.about_data and each.is_due)
     other = next(about_data, None)
@@ -92,7 +92,7 @@ def _step_about_data(problem: Problem, second: Second, inputs: CheckInput, detai
     return finding.specific_step or other.check.step_for(finding.cause, inputs.about(*finding.members))
 
 
-def _effect(problem: Problem, moment: Moment) -> WriteEffect | None:
+def _effect(problem: PresentProblem, moment: ClusterMoment) -> WriteEffect | None:
     """Return the first sentence of a title. The state of writes takes precedence over the usual effect."""
     usual = problem.check.effect_for(problem.cause)
     if problem.subject == RISK and all(
@@ -109,7 +109,7 @@ def _effect(problem: Problem, moment: Moment) -> WriteEffect | None:
     return WriteEffect.BLOCKED if is_unsure and moment.writes.work is Work.BLOCKED else usual
 
 
-def _about_writes(problem: Problem, moment: Moment) -> str:
+def _about_writes(problem: PresentProblem, moment: ClusterMoment) -> str:
     """Return whether writes work, unless the title says that."""
     if problem.subject == WRITES:
         return "" if moment.is_proven or problem.gravity is Gravity.UNKNOWN else _SUSPECTED

@@ -6,7 +6,14 @@ from functools import cached_property
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.core.log import Row
-from raft_exporter.core.observation import MemberView, Observation, Seat, Settings, SignAt, Symptom
+from raft_exporter.core.observation import (
+    ObservedSettings,
+    Position,
+    SeenMember,
+    SidecarObservation,
+    SignAt,
+    Symptom,
+)
 
 
 class Witnesses:
@@ -22,11 +29,11 @@ class Witnesses:
         groups = (
             {node: seen for node, seen in fresh.items() if node in hearer.hears} for hearer in fresh.values()
         )
-        self.seen: dict[str, Observation] = max(groups, key=_knowledge, default={})
+        self.seen: dict[str, SidecarObservation] = max(groups, key=_knowledge, default={})
         """The observation of each sidecar in the group, by the id of its node."""
-        self.members = max(self.seen.items(), key=_currency, default=("", Observation()))[1].members
+        self.members = max(self.seen.items(), key=_currency, default=("", SidecarObservation()))[1].members
         """The members, as the sidecar with the newest Raft configuration sees them."""
-        self.voters = tuple(peer for peer, view in self.members.items() if view.seat is Seat.VOTER)
+        self.voters = tuple(peer for peer, view in self.members.items() if view.seat is Position.VOTER)
 
     @cached_property
     def signs(self) -> frozenset[SignAt]:
@@ -34,10 +41,10 @@ class Witnesses:
         return frozenset().union(*(seen.signs for seen in self.seen.values()))
 
     @cached_property
-    def settings(self) -> Settings:
+    def settings(self) -> ObservedSettings:
         """The settings for the whole cluster. If the sidecars differ, each notification comes soonest."""
-        each = [entry.seen.settings for entry in self.row.values()] or [Settings()]
-        return Settings(
+        each = [entry.seen.settings for entry in self.row.values()] or [ObservedSettings()]
+        return ObservedSettings(
             max(settings.heartbeat_timeout for settings in each),
             min(settings.grace for settings in each),
             min(settings.restart_time for settings in each),
@@ -45,7 +52,7 @@ class Witnesses:
             frozenset.intersection(*(settings.disabled for settings in each)),
         )
 
-    def views_of(self, peer: str) -> dict[str, MemberView]:
+    def views_of(self, peer: str) -> dict[str, SeenMember]:
         """Return how each sidecar sees a member, by the id of the sidecar's node."""
         return {node: seen.members[peer] for node, seen in self.seen.items() if peer in seen.members}
 
@@ -63,10 +70,10 @@ def most_common[T: Hashable](values: Iterable[T], default: T) -> T:
     return next((value for value, _ in Counter(values).most_common(1)), default)
 
 
-def _knowledge(group: dict[str, Observation]) -> tuple[int, bool]:
+def _knowledge(group: dict[str, SidecarObservation]) -> tuple[int, bool]:
     return len(group), any(seen.leader for seen in group.values())
 
 
-def _currency(item: tuple[str, Observation]) -> tuple[bool, bool, int, bool]:
+def _currency(item: tuple[str, SidecarObservation]) -> tuple[bool, bool, int, bool]:
     node, seen = item
     return bool(seen.members), bool(seen.leader), seen.term, seen.leader == node

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.core.elections import can_elect
-from raft_exporter.core.faults import LOST, Fault, Kind
+from raft_exporter.core.faults import LOST, Kind, MemberFault
 from raft_exporter.core.observation import UNNAMED, Probe, Symptom
 from raft_exporter.core.witnesses import Witnesses
 from raft_exporter.health.checks.leader import REFUSES_CLIENTS
@@ -57,7 +57,7 @@ DOUBTS: Final = frozenset({Obstacle.ONE_PROBE_FAILS, Obstacle.LEADER_UNSEEN, Obs
 """The obstacles that only hide whether writes work."""
 
 
-class Writes(NamedTuple):
+class WriteStatus(NamedTuple):
     """The state of writes in one second."""
 
     work: Work = Work.UNKNOWN
@@ -72,23 +72,23 @@ _OF_LEADER: Final = {Kind.FROZEN: Obstacle.LEADER_FROZEN, Kind.STALLED: Obstacle
 
 
 def writes_of(
-    witnesses: Witnesses, leader: str | None, faults: Mapping[str, Fault], links: LinkDiagnosis
-) -> Writes:
+    witnesses: Witnesses, leader: str | None, faults: Mapping[str, MemberFault], links: LinkDiagnosis
+) -> WriteStatus:
     """Return the state of writes. The first rule that applies decides."""
     if not witnesses.voters:
         is_blind = bool(witnesses.showing(Symptom.API_LOST))
-        return Writes(Work.UNKNOWN, Obstacle.LEADER_UNSEEN if is_blind else None)
+        return WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN if is_blind else None)
     serving = [peer for peer in witnesses.voters if peer not in faults or _serves(faults[peer].kind)]
     probes = {node: seen.probe for node, seen in witnesses.seen.items() if node in serving}
     probes = {node: probe for node, probe in probes.items() if probe is not Probe.NONE}
     if obstacle := _in_raft(witnesses, leader, faults) or _at_leader(witnesses, leader or "", probes):
-        return Writes(Work.BLOCKED, obstacle)
+        return WriteStatus(Work.BLOCKED, obstacle)
     measured = _measured(probes, leader, serving)
     if obstacle := _on_the_way(witnesses, leader or "", links):
         # The leader's own probe works even if no client reaches the leader.
         is_forwarded = any(probe in _WORKED for node, probe in probes.items() if node != leader)
         is_known = measured is not None and (is_forwarded or measured.work is Work.BLOCKED)
-        return Writes(measured.work if measured and is_known else Work.UNKNOWN, obstacle)
+        return WriteStatus(measured.work if measured and is_known else Work.UNKNOWN, obstacle)
     return measured or _unmeasured(witnesses, leader)
 
 
@@ -97,7 +97,7 @@ def _serves(kind: Kind) -> bool:
     return kind not in {*LOST, Kind.CUT_OFF, Kind.RECOVERING}
 
 
-def _in_raft(witnesses: Witnesses, leader: str | None, faults: Mapping[str, Fault]) -> Obstacle | None:
+def _in_raft(witnesses: Witnesses, leader: str | None, faults: Mapping[str, MemberFault]) -> Obstacle | None:
     lost = {peer for peer, fault in faults.items() if fault.kind in LOST}
     if not can_elect(witnesses.voters, lost):
         return Obstacle.QUORUM_LOST
@@ -143,7 +143,7 @@ def _on_the_way(witnesses: Witnesses, leader: str, links: LinkDiagnosis) -> Obst
     return None
 
 
-def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str]) -> Writes | None:
+def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str]) -> WriteStatus | None:
     """Return what the write probes show, or None if no sidecar has a result."""
     if not probes:
         return None
@@ -151,17 +151,19 @@ def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str
     followers_fail = bool(failing) and failing >= set(serving) - {leader}
     if 2 * len(failing) > len(probes) or followers_fail:
         if len(failing) == 1 and leader not in failing and not followers_fail:
-            return Writes(Work.UNKNOWN, Obstacle.ONE_PROBE_FAILS)  # only that follower may fail to forward
+            return WriteStatus(
+                Work.UNKNOWN, Obstacle.ONE_PROBE_FAILS
+            )  # only that follower may fail to forward
         is_late = 2 * sum(probes[node] is Probe.LATE for node in failing) > len(failing)
-        return Writes(Work.BLOCKED, Obstacle.PROBES_LATE if is_late else Obstacle.PROBES_FAIL)
+        return WriteStatus(Work.BLOCKED, Obstacle.PROBES_LATE if is_late else Obstacle.PROBES_FAIL)
     # Without the leader's own probe, a cluster that spans regions would look slow.
     is_slow = 2 * sum(probe is not Probe.QUICK for probe in probes.values()) > len(probes)
     is_slow &= probes.get(leader or "") is not Probe.QUICK
     is_hesitating = 2 * sum(probe not in _WORKED for probe in probes.values()) > len(probes)
-    return Writes(Work.SLOW if is_slow else Work.GOOD, is_hesitating=is_hesitating)
+    return WriteStatus(Work.SLOW if is_slow else Work.GOOD, is_hesitating=is_hesitating)
 
 
-def _unmeasured(witnesses: Witnesses, leader: str | None) -> Writes:
+def _unmeasured(witnesses: Witnesses, leader: str | None) -> WriteStatus:
     """Return the state of writes without a write probe.
 
     A named leader proves nothing. The proof is a commit, or a sidecar that would notice if the leader hung.
@@ -169,13 +171,17 @@ def _unmeasured(witnesses: Witnesses, leader: str | None) -> Writes:
     """
     blind = witnesses.showing(Symptom.API_LOST)
     if witnesses.showing(Symptom.COMMITS):
-        return Writes(Work.GOOD)
+        return WriteStatus(Work.GOOD)
     if leader in {None, UNNAMED}:
-        return Writes(Work.UNKNOWN, Obstacle.LEADER_UNSEEN) if blind and not leader else Writes(Work.GOOD)
+        return (
+            WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN)
+            if blind and not leader
+            else WriteStatus(Work.GOOD)
+        )
     is_watched = leader in witnesses.seen and leader not in blind
     was_watched = any(view.has_sidecar for view in witnesses.views_of(leader or "").values())
     return (
-        Writes(Work.UNKNOWN, Obstacle.LEADER_UNWATCHED)
+        WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNWATCHED)
         if was_watched and not is_watched
-        else Writes(Work.GOOD)
+        else WriteStatus(Work.GOOD)
     )

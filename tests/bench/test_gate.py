@@ -2,8 +2,8 @@
 
 import pytest
 
-from bench.gate.__main__ import rows_of, run_of
-from bench.gate.outcomes import Outcome, Run, Wrong
+from bench.simulation.gate.__main__ import rows_of, run_of
+from bench.simulation.gate.outcomes import Outcome, Run, Wrong
 from lab.judges.belief import Heard, first_messages
 
 

@@ -2,32 +2,32 @@
 
 from itertools import count
 
-from raft_exporter.core.log import Entry, Log, Process
+from raft_exporter.core.log import Author, Log, LogEntry
 from raft_exporter.core.moment import assess
-from raft_exporter.core.observation import MemberView, Observation, Settings, Sight
+from raft_exporter.core.observation import ObservedSettings, SeenMember, SidecarObservation, Sight
 from raft_exporter.core.story import Story
 
 NODES = "n1", "n2", "n3"
-DOWN, GONE = MemberView(sight=Sight.DOWN), MemberView(sight=Sight.GONE)
+DOWN, GONE = SeenMember(sight=Sight.DOWN), SeenMember(sight=Sight.GONE)
 
 
 def seen(*, nodes=NODES, views=(), signs=(), leader="n1", **fields):
     """Return an observation of a cluster that is healthy, except for what the arguments say."""
-    members = frozendict(dict.fromkeys(nodes, MemberView()) | dict(views))
+    members = frozendict(dict.fromkeys(nodes, SeenMember()) | dict(views))
     fields = {"hears": frozenset(nodes), "term": 2} | fields
-    return Observation(members, leader=leader, signs=frozenset(signs), **fields)
+    return SidecarObservation(members, leader=leader, signs=frozenset(signs), **fields)
 
 
 def moment_of(stale=(), **fresh):
-    row = {node: Entry(each, False) for node, each in dict(stale).items()}
-    return assess(row | {node: Entry(each, True) for node, each in fresh.items()})
+    row = {node: LogEntry(each, False) for node, each in dict(stale).items()}
+    return assess(row | {node: LogEntry(each, True) for node, each in fresh.items()})
 
 
 class Host:
     _numbers = count()
 
     def __init__(self, node, now):
-        self.process, self.log, self.story = Process(node, next(self._numbers)), Log(), Story()
+        self.process, self.log, self.story = Author(node, next(self._numbers)), Log(), Story()
         self.started = now
         self.second = self.story.until(self.log, 0)
 
@@ -36,7 +36,7 @@ class Hosts:
     """``sent`` has the second, the check, the member and the missing voters of each alert that n1 opens."""
 
     def __init__(self, nodes=NODES, **settings):
-        self.nodes, self.settings, self.now = nodes, Settings(**settings), 0
+        self.nodes, self.settings, self.now = nodes, ObservedSettings(**settings), 0
         self.hosts = {node: Host(node, -1000 * number) for number, node in enumerate(nodes)}
         self.sent, self._open = [], set()
         self.began = 70

@@ -3,10 +3,10 @@
 from math import inf
 
 from raft_exporter.core.core import Copy, Core
-from raft_exporter.core.log import Entry, Log, Process
+from raft_exporter.core.log import Author, Log, LogEntry
 from tests.core.hosts import seen
 
-N1, N2 = Process("n1", 7), Process("n2", 8)
+N1, N2 = Author("n1", 7), Author("n2", 8)
 LED, LEADERLESS = seen(), seen(leader="")
 
 
@@ -23,8 +23,8 @@ def test_only_changes_are_kept():
     assert len(log.streams[N1].changes) == 2
     assert [log.row(at) for at in (-1, 9, 10)] == [
         {},
-        {"n1": Entry(LED, True)},
-        {"n1": Entry(LEADERLESS, True)},
+        {"n1": LogEntry(LED, True)},
+        {"n1": LogEntry(LEADERLESS, True)},
     ]
 
 
@@ -74,12 +74,12 @@ def test_an_older_copy_replaces_nothing():
 
 def test_of_the_old_processes_only_the_last_one_of_each_member_stays():
     log = log_of(N1, (range(5), LED))
-    for process, at in ((Process("n1", 9), 10), (N2, 20)):
+    for process, at in ((Author("n1", 9), 10), (N2, 20)):
         log.add(process, LED, at)
     log.forget({"n1"}, 900)
     assert len(log.streams) == 3
     log.forget({"n1"}, 1000)
-    assert [*log.streams] == [Process("n1", 9)]
+    assert [*log.streams] == [Author("n1", 9)]
 
 
 def test_observations_that_a_sidecar_passes_on_need_the_secret():

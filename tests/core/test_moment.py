@@ -4,12 +4,12 @@ import pytest
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.core.faults import Kind
-from raft_exporter.core.observation import Entries, MemberView, Probe, Seat, Sight, Symptom
+from raft_exporter.core.observation import Entries, Position, Probe, SeenMember, Sight, Symptom
 from raft_exporter.core.writes import Obstacle, Work
 from tests.core.hosts import DOWN, GONE, NODES, moment_of, seen
 
-BLOCKED = MemberView(refuses_probes=True)
-UNREACHABLE, STALLED = MemberView(sight=Sight.UNREACHABLE), MemberView(sight=Sight.STALLED)
+BLOCKED = SeenMember(refuses_probes=True)
+UNREACHABLE, STALLED = SeenMember(sight=Sight.UNREACHABLE), SeenMember(sight=Sight.STALLED)
 
 
 def kinds(moment):
@@ -62,9 +62,9 @@ def test_only_the_largest_group_counts():
 @pytest.mark.parametrize(
     ("fields", "kind"),
     [
-        ({"views": {"n3": MemberView(entries=Entries.NOT_GROWING)}}, Kind.NO_ENTRIES),
-        ({"views": {"n3": MemberView(sight=Sight.STALLED, entries=Entries.CATCHING_UP)}}, Kind.CATCHING_UP),
-        ({"views": {"n3": MemberView(Seat.VACANT, Sight.UNKNOWN)}}, Kind.LEFT),
+        ({"views": {"n3": SeenMember(entries=Entries.NOT_GROWING)}}, Kind.NO_ENTRIES),
+        ({"views": {"n3": SeenMember(sight=Sight.STALLED, entries=Entries.CATCHING_UP)}}, Kind.CATCHING_UP),
+        ({"views": {"n3": SeenMember(Position.VACANT, Sight.UNKNOWN)}}, Kind.LEFT),
         ({"signs": [("n3", Symptom.NOT_FOLLOWING)]}, Kind.CUT_OFF),
         ({"signs": [("n3", Symptom.FULL_DISK)]}, Kind.FULL_DISK),
     ],

@@ -1,6 +1,6 @@
 """Which alerts follow from the observations, and when. The times count from the end of a healthy start."""
 
-from raft_exporter.core.observation import LocalFault, MemberView, Probe, Sight, Symptom
+from raft_exporter.core.observation import LocalFault, Probe, SeenMember, Sight, Symptom
 from raft_exporter.core.writes import Work
 from tests.core.hosts import DOWN, GONE, NODES, Hosts
 
@@ -10,7 +10,7 @@ NO_QUORUM = {"views": {"n2": DOWN, "n3": DOWN}, "leader": ""}
 
 
 def stalled(node):
-    return {"views": {node: MemberView(sight=Sight.STALLED)}, "leader": node}
+    return {"views": {node: SeenMember(sight=Sight.STALLED)}, "leader": node}
 
 
 def local(node, *fault):
@@ -36,7 +36,7 @@ def test_restarts_in_turn_send_nothing_within_the_restart_time():
 
 
 def test_a_hung_voter_gets_no_restart_time():
-    assert Hosts(restart_time=300).run(20, views={"n3": MemberView(sight=Sight.FROZEN)}).sent == [(14, *RISK)]
+    assert Hosts(restart_time=300).run(20, views={"n3": SeenMember(sight=Sight.FROZEN)}).sent == [(14, *RISK)]
 
 
 def test_a_restart_time_of_half_an_hour_survives_the_restart_of_each_sidecar():
@@ -61,7 +61,7 @@ def test_a_sidecar_without_a_database_gets_the_same_alerts_and_the_same_start():
 
 
 def test_after_a_partition_both_sides_tell_the_story_of_the_larger_one():
-    unreachable = MemberView(sight=Sight.UNREACHABLE)
+    unreachable = SeenMember(sight=Sight.UNREACHABLE)
     alone = {"n3": {"views": {"n1": unreachable, "n2": unreachable}, "leader": ""}}
     hosts = Hosts().run(60, cut_off=["n3"], views={"n3": GONE}, own=alone)
     assert hosts.alerts("n3") == [("quorum_lost", "", (), False)]
@@ -80,7 +80,7 @@ def test_leaders_that_hang_in_turn_page_once_unless_the_next_one_stays_hung():
 def test_writes_that_may_stop_page_again_when_they_do():
     def behind_firewall(probe):
         return {
-            node: {"views": {"n1": MemberView(refuses_probes=True)}, "probe": probe} for node in NODES[1:]
+            node: {"views": {"n1": SeenMember(refuses_probes=True)}, "probe": probe} for node in NODES[1:]
         }
 
     hosts = Hosts().run(60, own=behind_firewall(Probe.QUICK)).run(10, own=behind_firewall(Probe.FAILS))
@@ -116,7 +116,7 @@ def test_a_maintenance_mutes_the_risk_but_no_outage():
 
 
 def test_a_page_does_not_end_because_its_member_becomes_unknown():
-    hosts = Hosts().run(30, views={"n3": DOWN}).run(200, views={"n3": MemberView(sight=Sight.UNKNOWN)})
+    hosts = Hosts().run(30, views={"n3": DOWN}).run(200, views={"n3": SeenMember(sight=Sight.UNKNOWN)})
     assert hosts.alerts() == [(*RISK, False)]
 
 

@@ -2,17 +2,17 @@
 
 from typing import Final
 
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.past import Past, Topic
 from raft_exporter.core.problems import of_hosts, of_members, of_repetitions, of_writes
-from raft_exporter.core.problems.problem import Problem
+from raft_exporter.core.problems.problem import PresentProblem
 
 _FINDERS: Final = of_writes.find, of_members.find, of_repetitions.find, of_hosts.find
 _START: Final = 60
 """Seconds that a new cluster gets to start."""
 
 
-def problems_of(moment: Moment, past: Past) -> tuple[Problem, ...]:
+def problems_of(moment: ClusterMoment, past: Past) -> tuple[PresentProblem, ...]:
     """Return the problems of enabled checks, the gravest first."""
     if not moment.witnesses.seen:
         return ()

@@ -6,10 +6,10 @@ from typing import Final
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.core.elections import is_at_risk
 from raft_exporter.core.faults import Kind
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Symptom
 from raft_exporter.core.past import Past, Topic, kind_topic, link_subject
-from raft_exporter.core.problems.problem import LINKS, RISK, TICKET_WAIT, Problem, is_muted
+from raft_exporter.core.problems.problem import LINKS, RISK, TICKET_WAIT, PresentProblem, is_muted
 from raft_exporter.core.writes import WORKING, Work
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import causes, connections, members
@@ -51,7 +51,7 @@ _OF_SIGNS: Final[dict[Sign | Symptom, tuple[HealthCheck, Cause, int]]] = {
 """For a member without a fault: the check of each sign, its cause, and its wait in seconds."""
 
 
-def find(moment: Moment, past: Past) -> Iterator[Problem]:
+def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield the problems. While writes are blocked, only the problem about them matters."""
     if moment.writes.work is not Work.BLOCKED and moment.is_proven:
         yield from _risk(moment, past)
@@ -59,7 +59,7 @@ def find(moment: Moment, past: Past) -> Iterator[Problem]:
         yield from (each for each in tickets if not is_muted(each.peer, each.check, moment, past))
 
 
-def _overdue_by(peer: str, moment: Moment, past: Past) -> float:
+def _overdue_by(peer: str, moment: ClusterMoment, past: Past) -> float:
     """Return the seconds by which a member's fault has outlasted its wait. Negative while it still waits.
 
     A member that has stopped gets the restart time, which begins again after an outage that has paged. If the
@@ -77,7 +77,7 @@ def _overdue_by(peer: str, moment: Moment, past: Past) -> float:
     return min(waits)
 
 
-def _risk(moment: Moment, past: Past) -> Iterator[Problem]:
+def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """A muted voter counts as missing, but does not page by itself."""
     if not moment.is_at_risk:
         return
@@ -92,36 +92,38 @@ def _risk(moment: Moment, past: Past) -> Iterator[Problem]:
         moment.seats, overdue | muted.intersection(missing), lasting
     )
     is_due &= past.of(Topic.AT_RISK).lasted >= _CONFIRMED and past.of(Topic.AT_RISK).last(60).total >= 10
-    yield Problem(RISK, QUORUM_AT_RISK, Gravity.AT_RISK, is_due, missing=tuple(sorted(set(missing) - muted)))
+    yield PresentProblem(
+        RISK, QUORUM_AT_RISK, Gravity.AT_RISK, is_due, missing=tuple(sorted(set(missing) - muted))
+    )
 
 
 def _has_failed_for(link: tuple[str, str], past: Past) -> float:
     return past.of(Topic.LINK_FAILS, link_subject(link)).episode().total
 
 
-def _links(moment: Moment, past: Past) -> Iterator[Problem]:
+def _links(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     if failed := moment.links.failed:
         is_due = min(_has_failed_for(link, past) for link in failed) >= 5 + TICKET_WAIT
-        yield Problem(LINKS, PEER_UNREACHABLE, Gravity.WORK, is_due, max(moment.links.suspects))
+        yield PresentProblem(LINKS, PEER_UNREACHABLE, Gravity.WORK, is_due, max(moment.links.suspects))
 
 
-def _faults(moment: Moment, past: Past) -> Iterator[Problem]:
+def _faults(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     for peer, fault in moment.faults.items():
         if fault.kind in _TICKETS and not moment.is_behind_link(peer):
             is_due = moment.writes.work in WORKING and _overdue_by(peer, moment, past) >= TICKET_WAIT
-            yield Problem(peer, _TICKETS[fault.kind], Gravity.WORK, is_due, peer)
+            yield PresentProblem(peer, _TICKETS[fault.kind], Gravity.WORK, is_due, peer)
 
 
-def _signs(moment: Moment, past: Past) -> Iterator[Problem]:
+def _signs(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     for peer in moment.sights.keys() - moment.faults.keys():
         seen = (sign for sign in _OF_SIGNS if (peer, sign) in moment.witnesses.signs)
         if sign := next(seen, None):
             check, cause, wait = _OF_SIGNS[sign]
             is_due = past.of(sign, peer).lasted >= wait + TICKET_WAIT
-            yield Problem(peer, check, Gravity.WORK, is_due, peer, cause=cause)
+            yield PresentProblem(peer, check, Gravity.WORK, is_due, peer, cause=cause)
     failing = moment.witnesses.showing(Symptom.CANNOT_FORWARD)
     if failing and moment.leader in moment.sights and not moment.links.failed:
         is_due = max(past.of(Symptom.CANNOT_FORWARD, peer).lasted for peer in failing) >= 30 + TICKET_WAIT
         is_absent = (moment.leader, Symptom.ABSENT_FROM_GOSSIP) in moment.witnesses.signs
         cause = connections.NOT_IN_GOSSIP if is_absent else connections.NO_FORWARDING
-        yield Problem(LINKS, PEER_UNREACHABLE, Gravity.WORK, is_due, moment.leader or "", cause=cause)
+        yield PresentProblem(LINKS, PEER_UNREACHABLE, Gravity.WORK, is_due, moment.leader or "", cause=cause)

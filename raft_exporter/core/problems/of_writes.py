@@ -3,11 +3,11 @@
 from collections.abc import Iterator
 from typing import Final, NamedTuple
 
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import UNNAMED, Symptom
 from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, STUCK_AFTER
 from raft_exporter.core.past import STEADY, Past, Topic
-from raft_exporter.core.problems.problem import WRITES, Problem, cause_named, is_muted
+from raft_exporter.core.problems.problem import WRITES, PresentProblem, cause_named, is_muted
 from raft_exporter.core.witnesses import most_common
 from raft_exporter.core.writes import DOUBTS, WORKING, Obstacle, Work
 from raft_exporter.health.alerts.gravity import Gravity
@@ -58,18 +58,18 @@ _ROWS: Final = {
 }
 
 
-def find(moment: Moment, past: Past) -> Iterator[Problem]:
+def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield the problem about writes, if there is one."""
     obstacle = moment.writes.obstacle
     problem = _of_obstacle(obstacle, moment, past) if obstacle else None
     if not (problem and problem.is_due) and _keep_stopping(moment, past):
         is_due = past.of(Topic.INTERRUPTED).calm == 0
-        yield Problem(WRITES, NO_LEADER, Gravity.OUTAGE, is_due, cause=leader.RECURRING)
+        yield PresentProblem(WRITES, NO_LEADER, Gravity.OUTAGE, is_due, cause=leader.RECURRING)
     elif problem and not (problem.peer and is_muted(problem.peer, problem.check, moment, past)):
         yield problem
 
 
-def _of_obstacle(obstacle: Obstacle, moment: Moment, past: Past) -> Problem:
+def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> PresentProblem:
     row, work = _ROWS[obstacle], moment.writes.work
     wait = row.wait + row.timeouts * moment.witnesses.settings.heartbeat_timeout
     lasted = past.of(obstacle).lasted
@@ -85,7 +85,7 @@ def _of_obstacle(obstacle: Obstacle, moment: Moment, past: Past) -> Problem:
     peer = moment.leader if row.check.subject is Subject.MEMBER and moment.leader != UNNAMED else ""
     cause = row.cause or _cause(obstacle, moment)
     is_due &= lasted >= _CONFIRMED
-    return Problem(WRITES, row.check, _gravity(obstacle, work), is_due, peer or "", cause=cause)
+    return PresentProblem(WRITES, row.check, _gravity(obstacle, work), is_due, peer or "", cause=cause)
 
 
 def _gravity(obstacle: Obstacle, work: Work) -> Gravity:
@@ -96,7 +96,7 @@ def _gravity(obstacle: Obstacle, work: Work) -> Gravity:
     return Gravity.NO_QUORUM if obstacle is Obstacle.QUORUM_LOST else Gravity.OUTAGE
 
 
-def _cause(obstacle: Obstacle, moment: Moment) -> Cause | None:
+def _cause(obstacle: Obstacle, moment: ClusterMoment) -> Cause | None:
     """Return the cause of an obstacle that has several."""
     witnesses, leading = moment.witnesses, moment.leader or ""
     match obstacle:
@@ -114,7 +114,7 @@ def _cause(obstacle: Obstacle, moment: Moment) -> Cause | None:
     return None
 
 
-def _keep_stopping(moment: Moment, past: Past) -> bool:
+def _keep_stopping(moment: ClusterMoment, past: Past) -> bool:
     """Return whether writes keep stopping, although each outage is too short for a page.
 
     A rolling restart interrupts writes once for each voter. So it takes two more interruptions in five

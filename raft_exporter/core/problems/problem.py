@@ -2,7 +2,7 @@
 
 from typing import Final, NamedTuple
 
-from raft_exporter.core.moment import Moment
+from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import LocalFault
 from raft_exporter.core.past import Past, Topic
 from raft_exporter.health.alerts.gravity import Gravity
@@ -19,7 +19,7 @@ LINKS: Final = "links"
 """The subjects besides the members and the local faults."""
 
 
-class Problem(NamedTuple):
+class PresentProblem(NamedTuple):
     """Something that is wrong in one second."""
 
     subject: str
@@ -47,13 +47,13 @@ class Problem(NamedTuple):
         """Whether a cluster that is only starting can't explain the problem."""
         return self.gravity in {Gravity.INDEPENDENT, Gravity.UNKNOWN}
 
-    def is_told_by(self, earlier: Problem) -> bool:
+    def is_told_by(self, earlier: PresentProblem) -> bool:
         """Return whether the alert of an ``earlier`` problem has said all that this one would."""
         is_same = (self.key, self.gravity) == (earlier.key, earlier.gravity)
         return is_same and set(self.missing) <= set(earlier.missing)
 
 
-def is_muted(peer: str, check: HealthCheck, moment: Moment, past: Past) -> bool:
+def is_muted(peer: str, check: HealthCheck, moment: ClusterMoment, past: Past) -> bool:
     """Return whether an override mutes a check for a member. A maintenance mutes only a restart."""
     if check.meaning.caused_by_restart and not check.affects_writes:
         return past.of(Topic.MUTED, peer).calm < _AFTER_MUTE

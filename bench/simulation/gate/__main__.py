@@ -9,12 +9,12 @@ from typing import Final
 
 import click
 
-from bench.gate.outcomes import Outcome, Run, Wrong, replayed, simulated
 from bench.shared.summary import finish, table
+from bench.simulation.gate.outcomes import Outcome, Run, Wrong, replayed, simulated
 from bench.simulation.scenarios import FAMILIES, scenario
 from lab.recordings.recording import load
 
-_FILES: Final = Path(__file__).parents[2] / "tests/recordings/files"
+_FILES: Final = Path(__file__).parents[3] / "tests/recordings/files"
 _RECORDINGS: Final = {path.name.partition(".")[0]: path for path in sorted(_FILES.iterdir())}
 # In the family "restarts", only the restart answers are judged, and both cores share those.
 _FAMILIES: Final = [each for each in ("usual", *FAMILIES) if each != "restarts"]
