@@ -1,10 +1,14 @@
 """The comparison of the two cores, on a simulation and on recordings."""
 
+import subprocess
+import sys
+
 import pytest
 
-from bench.simulation.gate.__main__ import rows_of, run_of
+from bench.simulation.gate.command import rows_of, run_of
 from bench.simulation.gate.outcomes import Outcome, Run, Wrong
-from lab.judges.belief import Heard, first_messages
+from lab.judges.belief import Heard
+from tests.package_files import ROOT
 
 
 def page_at(second, *wrong):
@@ -31,4 +35,11 @@ def test_the_table_counts_runs_and_compares_the_first_pages():
 @pytest.mark.parametrize("name", ["firewalls:2", "vault-majority-killed", "go-leader-disk-hangs"])
 def test_the_judges_find_no_fault_in_the_one_notification_of_the_new_core(name):
     run = run_of(name)
-    assert (run.new.wrong, len(list(first_messages(run.new.heard)))) == ([], 1)
+    assert (run.new.wrong, run.new.notifications) == ([], 1)
+
+
+@pytest.mark.slow
+def test_the_command_runs_in_several_processes():
+    command = sys.executable, "-m", "bench.simulation.gate", "--jobs", "2", "go-leader-disk-hangs"
+    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True, timeout=300)
+    assert "runs with a page" in result.stdout
