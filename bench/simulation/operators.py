@@ -132,7 +132,7 @@ def ask(
     """Run the Raft cluster and the sidecars in a world, and return their answers.
 
     The operators ask ``until`` a time, and ``only`` at some times if those are given. Prometheus goes on
-    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world. If it
+    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world. With
     ``compares``, the new core runs too.
     """
     simulation = _Simulation(world, raft, compares=compares)

@@ -4,13 +4,10 @@ from lab.delivery.exports import Post, Scrape, Series, Texts
 from raft_exporter.core.core import Core
 from raft_exporter.core.series import repair_of, witness_of
 from raft_exporter.health.alerts.witness import Witness
-from raft_exporter.views.problem_labels import short
+from raft_exporter.views.problem_labels import LOOKBACK, short
+from raft_exporter.web.alertmanager import MARGIN_SECONDS
 
 _UPDATE_EVERY = 0.45
-_ZERO_FOR = 300.0
-"""Seconds for which a series that has ended is exported as 0."""
-_MARGIN = 10.0
-"""Seconds that the sidecar adds to the expiry of a direct alert."""
 
 
 class Shadow:
@@ -39,7 +36,7 @@ class Shadow:
         kept = {
             each: at
             for each, at in self._exported_at.items()
-            if time - at < _ZERO_FOR and (witness is not Witness.ALONE or each.labels in raised)
+            if time - at < LOOKBACK and (witness is not Witness.ALONE or each.labels in raised)
         }
         self._exported_at = kept | dict.fromkeys(weights, time)
         return Scrape(witness, dict.fromkeys(kept, 0.0) | weights, repair_of(second) or 0)
@@ -51,7 +48,7 @@ class Shadow:
             if is_sure or (each.level and second.moment.is_only_sidecar):
                 alert, labels = each.alert, _labels(each)
                 held = alert.stays_for(second.now) + alert.opened.check.delivery.keep_firing
-                span = time - (second.now - alert.since), time + (held if is_sure else 0.0) + _MARGIN
+                span = time - (second.now - alert.since), time + (held if is_sure else 0.0) + MARGIN_SECONDS
                 posts.append(Post(time, labels.labels, labels.texts, *span))
         return posts
 

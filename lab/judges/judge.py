@@ -357,7 +357,8 @@ def _refusals(history):
         # After a dropout, the refusal names the seconds for which the voter must first keep up.
         waits = [*map(float, re.findall(r"must first keep up for (\d+) s", refusal.name))]
         # A voter that an open page names counts again when that page ends (docs/operations.md).
-        waits += [HELD] * ("its page is still open" in refusal.name)
+        if "its page is still open" in refusal.name:
+            waits.append(HELD)
         healthy = _undisturbed(history, refusal, CATCH_UP + min(max(waits, default=0.0), KEEPS_UP))
         if healthy.ended - healthy.began >= YES_WITHIN:
             text = f"a healthy cluster got no yes within {YES_WITHIN:g} s: {refusal.name}"

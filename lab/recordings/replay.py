@@ -31,7 +31,7 @@ class Replayed(NamedTuple):
 def replay(recording, *, compares=False):
     """Return what today's code makes of a recording.
 
-    If it ``compares``, the new core runs too, and no sidecar is asked for its views and restart answers.
+    With ``compares``, the new core runs too, and the result has no views and no restart answers.
     """
     run = _Run(recording, compares)
     asked = () if compares else takewhile(recording.ended.__gt__, count(recording.began, _ASKED_EVERY))

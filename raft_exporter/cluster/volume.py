@@ -43,7 +43,7 @@ class DataVolume:
         """Where the data belongs. The database stores it, and it never expires."""
         self._present: DataPlace | None = None
         self._process_without: frozenset[str] = frozenset()
-        """The server's present process if that has run without the volume, as in :meth:`take`."""
+        """The listening sockets of the server's present process, if it has run without the volume."""
 
     @property
     def missing(self) -> MissingVolume | None:

@@ -12,6 +12,7 @@ NODE_URL = "an http or https URL such as 'http://127.0.0.1:8500', without a user
 API_URL = (
     "an http or https URL such as 'http://127.0.0.1:8500', or a socket such as 'unix:///run/consul.sock'"
 )
+DEFAULT_PORTS = {"http": 80, "https": 443}
 MAX_URL = 512
 """The maximum length of a URL."""
 _BASE_URL = re.compile(

@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.core.faults import LOST, Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Sight, Symptom
@@ -12,6 +13,7 @@ from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
 from raft_exporter.health.checks import causes, connections, leader, quorum
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
+from raft_exporter.health.checks.failed_links import NO_RESTART_UNTIL_FIXED, SEND_DIRECTLY
 from raft_exporter.health.checks.link_texts import what_fails, where_to_look
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED
 from raft_exporter.health.checks.writes_unknown import LEADER_UNWATCHED
@@ -34,8 +36,6 @@ _USUAL: Final = {
 }
 """The cause of each fault, unless a sidecar sees a more precise one."""
 _UNREACHABLE: Final = Cause(NETWORK_OR_POWER.name, NETWORK_OR_POWER.step, causes.HOST_SILENT.summary)
-_NO_RESTART: Final = "Do not restart any voter until that is fixed."
-_DIRECTLY: Final = "Until then, send clients directly to the leader."
 
 type ByCause = Mapping[Cause, list[str]]
 
@@ -64,7 +64,7 @@ def explanation_of(problem: PresentProblem, moment: ClusterMoment, inputs: Check
     if check is leader.NO_LEADER and problem.cause is None:
         return _no_leader(moment, inputs)
     if problem.cause is connections.PORT_OF_LEADER:
-        return _with_links(Finding(members=(problem.peer,)), moment, inputs, _DIRECTLY)
+        return _with_links(Finding(members=(problem.peer,)), moment, inputs, SEND_DIRECTLY)
     if problem.subject == LINKS and problem.cause is None:
         return _with_links(Finding(members=(problem.peer,)), moment, inputs)
     if problem.subject in faults and problem.cause is None:
@@ -126,8 +126,8 @@ def _lost_quorum(moment: ClusterMoment, inputs: CheckInput) -> Finding:
     voters = moment.witnesses.voters
     lost = [peer for peer in voters if peer in moment.faults and moment.faults[peer].kind in LOST]
     finding = _of_members(_by_cause(lost, moment, inputs), inputs, quorum.WITHOUT_QUORUM, quorum.LAST_RESORT)
-    needed, left = len(voters) // 2 + 1, len(voters) - len(lost)
-    count = f"The cluster needs {needed} of its {len(voters)} voters, and has {left}."
+    needed, left = majority(len(voters)), len(voters) - len(lost)
+    count = quorum.count_of(needed, len(voters), left)
     detail = joined(count, quorum.enough_of(len(lost), needed - left), finding.detail)
     return _with_links(finding._replace(detail=detail), moment, inputs, causes.KEEP_DATA)
 
@@ -137,7 +137,7 @@ def _risk(problem: PresentProblem, moment: ClusterMoment, inputs: CheckInput) ->
     finding = _of_members(found, inputs, quorum.WHILE_AT_RISK, quorum.NO_RESTART)
     if any(moment.witnesses.members[peer].abandoned for peer in problem.missing):
         return finding._replace(abandoned=True, specific_step="")
-    return _with_links(finding, moment, inputs, _NO_RESTART)
+    return _with_links(finding, moment, inputs, NO_RESTART_UNTIL_FIXED)
 
 
 def _no_leader(moment: ClusterMoment, inputs: CheckInput) -> Finding:

@@ -7,8 +7,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.core.observation import Crashes, Entries, Position, SeenMember, Sight
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Cause, CheckInput
-from raft_exporter.health.checks.members import WITHOUT_ENTRIES, crashes_daily
-from raft_exporter.health.history.log_lag import has_answered
+from raft_exporter.health.checks.members import crashes_daily, log_stalled_since
 from raft_exporter.health.voters import participation
 from raft_exporter.health.voters.standing import is_rolling_restart
 
@@ -60,10 +59,10 @@ def member_views(inputs: CheckInput) -> frozendict[str, SeenMember]:
 def _sight(inputs: CheckInput, member: Member) -> Sight:
     detected, evidence = member.detected, inputs.voter_input
     sight = _BY_REASON.get(detected.reason) or _BY_STATE[detected.state]
-    if sight is Sight.WELL or member.server.id in evidence.sealed:
-        return Sight.DOWN if member.server.id in evidence.sealed else sight
+    if member.server.id in evidence.sealed:
+        return Sight.DOWN
     # A firewall can stop the probes, and spare the connections that Raft already has.
-    if sight is not Sight.RECOVERING and (
+    if sight not in {Sight.WELL, Sight.RECOVERING} and (
         participation.stores_entries(member, inputs.trends.log, inputs.now)
         or participation.sends_entries(evidence, member)
         or participation.is_still_followed(evidence, member)
@@ -79,9 +78,7 @@ def _entries(inputs: CheckInput, member: Member) -> Entries:
         return Entries.CATCHING_UP
     if log.behind.get(peer) is None:
         return Entries.UNKNOWN
-    lacks_since = max(log.exceeded_at(member.last_log_index, inputs.now), member.log_changed_at)
-    stands_still = member.log_at - max(lacks_since, member.returned_at) >= WITHOUT_ENTRIES
-    return Entries.NOT_GROWING if stands_still and has_answered(member, inputs.now) else Entries.KEEPS_UP
+    return Entries.KEEPS_UP if log_stalled_since(inputs, member) is None else Entries.NOT_GROWING
 
 
 def _cause(inputs: CheckInput, peer: str, sight: Sight, entries: Entries) -> Cause | None:

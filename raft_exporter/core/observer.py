@@ -1,4 +1,4 @@
-"""Reduces all that one sidecar knows to an :class:`SidecarObservation`."""
+"""Reduces all that one sidecar knows to a :class:`SidecarObservation`."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -17,7 +17,7 @@ from raft_exporter.core.observation import (
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.connections import failed_in_gossip
 from raft_exporter.health.checks.writes_unknown import why_blind
-from raft_exporter.health.maintenance import all_overrides
+from raft_exporter.health.maintenance import all_overrides, in_maintenance
 from raft_exporter.health.voters.cause_signs import own_signs
 from raft_exporter.health.voters.following import is_missed_here
 from raft_exporter.health.voters.participation import stores_entries
@@ -50,7 +50,7 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
         cannot_tell=cannot_tell(inputs),
         why_blind=cause.name if cause else "",
         overridden=frozenset(each.peer for each in overrides if not each.until_online),
-        in_maintenance=frozenset(each.peer for each in overrides if each.until_online),
+        in_maintenance=in_maintenance(state, inputs.now),
         settings=ObservedSettings(
             state.thresholds.heartbeat_timeout,
             state.thresholds.join_grace,

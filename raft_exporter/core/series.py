@@ -100,13 +100,9 @@ def _level(alert: Alert, second: Second, own: str, witness: Witness) -> Witness 
         return _JUDGES if sees else None
     if witness is Witness.ALONE:
         can_suspect = alert.opened.check.meaning.claims_no_majority or alert.opened.gravity is Gravity.UNKNOWN
-        return (
-            witness
-            if can_suspect
-            else _JUDGES
-            if alert.is_proven and alert.opened.check.affects_writes
-            else None
-        )
+        if can_suspect:
+            return witness
+        return _JUDGES if alert.is_proven and alert.opened.check.affects_writes else None
     return witness if alert.is_proven else None
 
 

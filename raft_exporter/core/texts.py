@@ -17,7 +17,7 @@ from raft_exporter.core.writes import WORKING, Obstacle, Work
 from raft_exporter.health.alerts import resolution
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.held_stops import held_stops_of, with_held_stops
-from raft_exporter.health.alerts.notifications import what_is_wrong
+from raft_exporter.health.alerts.notifications import UNCONFIRMED, what_is_wrong
 from raft_exporter.health.alerts.pod_command import with_pod_command
 from raft_exporter.health.alerts.volume_first import volume_first
 from raft_exporter.health.checks import past_summary, slow_writes
@@ -28,9 +28,14 @@ from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.inputs.durations import rounded_up
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.health.problems import problem as worded
-from raft_exporter.health.write_sentences import NO_ALL_CLEAR, WriteEffect, joined, work_again_after
+from raft_exporter.health.write_sentences import (
+    NO_ALL_CLEAR,
+    WriteEffect,
+    joined,
+    still_work_with,
+    work_again_after,
+)
 
-_SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _UNNOTICED: Final = {Obstacle.PROBES_FAIL: 5, Obstacle.PROBES_LATE: 5}
 """Seconds that an outage has lasted before its obstacle shows, if that is not the failure detector's 2 s."""
 
@@ -112,7 +117,7 @@ def _effect(problem: PresentProblem, moment: ClusterMoment) -> WriteEffect | Non
 def _about_writes(problem: PresentProblem, moment: ClusterMoment) -> str:
     """Return whether writes work, unless the title says that."""
     if problem.subject == WRITES:
-        return "" if moment.is_proven or problem.gravity is Gravity.UNKNOWN else _SUSPECTED
+        return "" if moment.is_proven or problem.gravity is Gravity.UNKNOWN else UNCONFIRMED
     if problem.check.delivery.omits_writes_sentence:
         return ""
     if moment.writes.work not in WORKING:
@@ -126,11 +131,7 @@ def _about_writes(problem: PresentProblem, moment: ClusterMoment) -> str:
         peer in moment.faults and moment.faults[peer].kind in {*LOST, Kind.CUT_OFF, Kind.LEFT}
         for peer in seats
     )
-    return (
-        f"Writes still work, with {len(seats) - out} of {len(seats)} voters."
-        if out
-        else WriteEffect.STILL_WORK
-    )
+    return still_work_with(len(seats) - out, len(seats)) if out else WriteEffect.STILL_WORK
 
 
 def resolution_of(alert: Alert, second: Second, inputs: CheckInput) -> str:

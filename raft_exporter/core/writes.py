@@ -151,9 +151,8 @@ def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str
     followers_fail = bool(failing) and failing >= set(serving) - {leader}
     if 2 * len(failing) > len(probes) or followers_fail:
         if len(failing) == 1 and leader not in failing and not followers_fail:
-            return WriteStatus(
-                Work.UNKNOWN, Obstacle.ONE_PROBE_FAILS
-            )  # only that follower may fail to forward
+            # The fault may be that only this follower can't forward.
+            return WriteStatus(Work.UNKNOWN, Obstacle.ONE_PROBE_FAILS)
         is_late = 2 * sum(probes[node] is Probe.LATE for node in failing) > len(failing)
         return WriteStatus(Work.BLOCKED, Obstacle.PROBES_LATE if is_late else Obstacle.PROBES_FAIL)
     # Without the leader's own probe, a cluster that spans regions would look slow.

@@ -63,6 +63,11 @@ def all_overrides(state: ClusterState, now: float) -> list[ReportedOverride]:
     return [override for override in overrides if override.peer in expected]
 
 
+def in_maintenance(state: ClusterState, now: float) -> frozenset[str]:
+    """Return the members that have a maintenance at any sidecar."""
+    return frozenset(override.peer for override in all_overrides(state, now) if override.until_online)
+
+
 def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
     """Return the members whose overrides can mute this kind of problem.
 
@@ -112,10 +117,9 @@ class Maintenance:
             elif override.until_online and _has_restarted(inputs, override, self._starts[key]):
                 self._away_at[key] = now
         # A server that leaves the cluster when it stops is a new member after its start.
-        gone = (
-            each for each in active if each.until_online and each.peer in state.expected - {*state.members}
-        )
-        self._away_at |= {(each.peer, each.set_at): now for each in gone}
+        for override in active:
+            if override.until_online and override.peer in state.expected - state.members.keys():
+                self._away_at[override.peer, override.set_at] = now
         settled = _SETTLED + state.thresholds.heartbeat_timeout
         self.finished = {key for key, at in self._away_at.items() if now - at > settled}
         self._reserve(state, now)

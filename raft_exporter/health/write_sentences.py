@@ -89,7 +89,7 @@ def present_state(writes: Writes, quorum: Quorum | None, *, following: int, size
     working, seats = min(quorum.voters_online, following), max(quorum.voters, size)
     is_complete, may_lack_spare = working >= seats, quorum.voters_online <= quorum.quorum
     return joined(
-        WriteEffect.STILL_WORK if is_complete else f"Writes still work, with {working} of {seats} voters.",
+        WriteEffect.STILL_WORK if is_complete else still_work_with(working, seats),
         "The failure tolerance may be 0." if quorum.voters_unknown and may_lack_spare else "",
     )
 
@@ -102,6 +102,11 @@ def unknown_because(lacking: str) -> str:
 def have_failed(through: str, length: str) -> str:
     """Return through which servers the write probes fail, and for how long."""
     return f"Writes through {through} have failed for {length}."
+
+
+def still_work_with(working: int, seats: int) -> str:
+    """Return the sentence that writes work, although some voters are missing."""
+    return f"Writes still work, with {working} of {seats} voters."
 
 
 def work_again_after(length: str) -> str:

@@ -23,7 +23,7 @@ def listeners(proc: Path) -> dict[str, tuple[str, int]]:
 
 
 def sockets_at(port: int, proc: Path) -> frozenset[str]:
-    """Return the names of the sockets that listen on a port. Each process of a server has other ones."""
+    """Return the names of the sockets that listen on a port. A restarted server has new sockets."""
     return frozenset(name for name, (_, at) in listeners(proc).items() if at == port)
 
 

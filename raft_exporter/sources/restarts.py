@@ -11,7 +11,7 @@ from typing import Final
 from raft_exporter.runtime.listeners import sockets_at
 
 _INTERVAL: Final = 1.0
-"""Seconds between two readings. The yes of ``maintenance start`` takes longer, so one comes first."""
+"""Seconds between two readings. ``maintenance start`` takes longer, so a reading precedes the restart."""
 
 
 class RestartWatch:

@@ -4,7 +4,6 @@ https://prometheus.io/docs/prometheus/latest/http_sd/
 """
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import Final
 from urllib.parse import urlsplit
 
 from msgspec import Struct
@@ -13,10 +12,8 @@ from raft_exporter.cluster.evidence import Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config import Config, ReportsConfig
 from raft_exporter.config.addresses import parse_listen_address
-from raft_exporter.config.urls import parse_sidecar_url
+from raft_exporter.config.urls import DEFAULT_PORTS, parse_sidecar_url
 from raft_exporter.runtime.errors import ConfigError
-
-_DEFAULT_PORTS: Final = {"http": 80, "https": 443}
 
 RUNBOOK_PATH = "/page/runbook.html"
 """Where each sidecar serves the runbook. It has a section for each alert."""
@@ -127,4 +124,4 @@ def _group(server: Server, url: str) -> TargetGroup:
 
 def _target(url: str) -> str:
     parts = urlsplit(url)
-    return parts.netloc if parts.port else f"{parts.netloc}:{_DEFAULT_PORTS[parts.scheme]}"
+    return parts.netloc if parts.port else f"{parts.netloc}:{DEFAULT_PORTS[parts.scheme]}"

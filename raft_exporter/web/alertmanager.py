@@ -46,7 +46,7 @@ _CHECK_SECONDS: Final = 0.25
 _REPEAT_SECONDS: Final = 3.0
 """Seconds between two transmissions of the same alerts. An alert that is not repeated expires."""
 _RETRY_SECONDS: Final = 1.0
-_MARGIN_SECONDS: Final = 10.0
+MARGIN_SECONDS: Final = 10.0
 """Seconds that are added to the expiry of each alert that the sidecar sends to Alertmanager.
 
 Prometheus sends the same alert, but needs about this long to scrape the sidecar and evaluate its rules. With
@@ -129,7 +129,7 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
     held = (
         0.0 if series.is_of_lone_sidecar else max(series.held_until - now, 0.0) + check.delivery.keep_firing
     )
-    left = held + _MARGIN_SECONDS
+    left = held + MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
     return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)
 

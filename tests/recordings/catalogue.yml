@@ -25,7 +25,7 @@ vault-expiry-and-bad-patch:
   variant: company
   has: voters=5,cleanup=1,write_probe=1,scrape_interval=15
 vault-leader-sealed:
-  story: Somebody seals the active server.
+  story: An operator seals the active server.
   has: write_probe=1
 vault-majority-sealed:
   story: Two of three servers are sealed, until an operator unseals them.
@@ -43,7 +43,7 @@ vault-firewall-spares-open:
   story: The leader's firewall drops new connections to its Raft port, and keeps the open ones.
   has: write_probe=1
 vault-token-revoked:
-  story: Somebody revokes the sidecars' token.
+  story: An operator revokes the sidecars' token.
   has: write_probe=1
 vault-hung-leader-sidecars-restart:
   story: The leader hangs, and the sidecars restart meanwhile.
@@ -171,7 +171,7 @@ nomad-link-cut:
 nomad-follower-isolated:
   story: A follower's host is cut off from the others.
 nomad-unannounced-restarts:
-  story: Each server restarts in turn, and nobody has announced that.
+  story: Each server restarts in turn, without an announced maintenance.
   has: write_probe=1
 nomad-host-dead-store-lost:
   story: A host is dead, and another host's sidecar restarts without its database.

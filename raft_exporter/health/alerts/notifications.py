@@ -33,6 +33,7 @@ from raft_exporter.health.checks.quorum import (
     QUORUM_AT_RISK,
     QUORUM_LOST,
     STILL_COMMITS,
+    count_of,
     enough_of,
 )
 from raft_exporter.health.checks.writes_unknown import SEE_LEADER, WRITES_UNKNOWN
@@ -47,7 +48,7 @@ from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Absence
 from raft_exporter.health.write_sentences import WriteEffect, effect_by_record, joined, present_state
 
-_SUSPECTED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
+UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _LONG_STEP: Final = 300
 """The length in characters above which the advice in an alert gets no further sentence.
 
@@ -169,9 +170,7 @@ def _with_count(problem: Problem, verdict: Verdict) -> Problem:
     """
     if problem.check is not QUORUM_LOST or (quorum := verdict.quorum) is None:
         return problem
-    count = (
-        f"The cluster needs {quorum.quorum} of its {quorum.voters} voters, and has {quorum.voters_online}."
-    )
+    count = count_of(quorum.quorum, quorum.voters, quorum.voters_online)
     latest = problem.latest and _with_count(problem.latest, verdict)
     # Behind a fault of the network, the voters still run, so none of them has to return.
     lost = 0 if problem.cause in OF_NETWORK else len(problem.members)
@@ -310,7 +309,7 @@ def _as_suspicion(problem: Problem, state: ClusterState, summary: str, detail: s
         return "This sidecar can't see a leader.", detail
     claims_outage = problem.check.meaning.claims_no_majority and problem.cause is not STILL_COMMITS
     may_work = claims_outage and not is_half_lost(state)
-    return summary, joined(detail, _SUSPECTED) if may_work else detail
+    return summary, joined(detail, UNCONFIRMED) if may_work else detail
 
 
 def _new_host(problem: Problem, sidecar: SidecarStatus) -> str:

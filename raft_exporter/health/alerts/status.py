@@ -32,7 +32,7 @@ from raft_exporter.health.checks.volume import VOLUME_MISSING
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
-from raft_exporter.health.maintenance import all_overrides
+from raft_exporter.health.maintenance import in_maintenance
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.health.voters.standing import Standing
@@ -144,7 +144,7 @@ def status_of(
         word = str(Severity.WARNING)
     else:
         word = UNKNOWN if doubt else OK
-    planned = {override.peer for override in all_overrides(state, now) if override.until_online}
+    planned = in_maintenance(state, now)
     vacant = state.roster.vacancies.keys()
     effect = effect_of(
         verdict, notices, planned, vacant, doubts_writes=bool(about_writes), has_doubt=bool(doubt)

@@ -36,8 +36,8 @@ _UNREACHABLE_STEP: Final = (
     "after a minute, run raft-exporter doctor on them to see their logs."
 )
 _ELSEWHERE: Final = "Until then, send clients to the other servers."
-_NO_RESTART: Final = "Do not restart any voter until that is fixed."
-_DIRECTLY: Final = "Until then, send clients directly to the leader."
+NO_RESTART_UNTIL_FIXED: Final = "Do not restart any voter until that is fixed."
+SEND_DIRECTLY: Final = "Until then, send clients directly to the leader."
 
 
 def _is_symptom(cause: Cause | None) -> bool:
@@ -152,7 +152,7 @@ class FailedLinks:
             return page._replace(cause=connections.BLOCKED)
         if check is leader.LEADER_UNRESPONSIVE and self._stops_forwarding(finding):
             missing = self.inputs.absent.keys() - {finding.peer}
-            return self._page(finding, missing, is_outage=True, last=_DIRECTLY)
+            return self._page(finding, missing, is_outage=True, last=SEND_DIRECTLY)
         return finding
 
     def _ticket(self, finding: Finding) -> Finding:
@@ -207,7 +207,7 @@ class FailedLinks:
                 return finding  # it already names the links
         elif finding.cause is not connections.BLOCKED and not self._explains_any(missing):
             return finding
-        last = causes.KEEP_DATA if check.affects_writes else _NO_RESTART
+        last = causes.KEEP_DATA if check.affects_writes else NO_RESTART_UNTIL_FIXED
         page = self._page(finding, missing, is_outage=check.affects_writes, last=last)
         return page._replace(cause=connections.BLOCKED)
 

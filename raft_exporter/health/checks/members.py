@@ -52,7 +52,7 @@ _RELAYED: Final = 10.0
 A new sidecar needs this long to learn from the others' reports which problems were open before its start.
 """
 
-WITHOUT_ENTRIES: Final = 9.5
+_WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
 
 Some followers report their log only every 5 s. With this value, three reports with the same index, which span
@@ -207,16 +207,21 @@ PEER_STALLED: Final = HealthCheck(
 )
 
 
-def _replication_stalled(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield the members whose logs do not grow, although the leader has more entries.
+def log_stalled_since(inputs: CheckInput, member: Member) -> float | None:
+    """Return since when a member's log has not grown, although the leader has more entries. None if it grows.
 
     The time is measured up to the member's last known log position, and not up to the present. So an old
     position alone raises nothing.
     """
+    exceeded_at = inputs.trends.log.exceeded_at(member.last_log_index, inputs.now)
+    since = max(exceeded_at, member.log_changed_at, member.returned_at)
+    return since if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, inputs.now) else None
+
+
+def _replication_stalled(inputs: CheckInput) -> Iterator[Finding]:
+    """Yield the members whose logs do not grow."""
     for peer, member in inputs.state.members.items():
-        exceeded_at = inputs.trends.log.exceeded_at(member.last_log_index, inputs.now)
-        since = max(exceeded_at, member.log_changed_at, member.returned_at)
-        if member.log_at - since >= WITHOUT_ENTRIES and has_answered(member, inputs.now):
+        if (since := log_stalled_since(inputs, member)) is not None:
             cause = causes.of_disk(inputs, peer) or causes.why_behind(inputs, peer)
             yield Finding(
                 peer=peer, since=since, cause=cause, detail="Its log is not growing." if cause else ""
@@ -229,7 +234,7 @@ def _can_tell_replication(inputs: CheckInput, finding: Finding) -> bool:
     Any of these is enough: the member's log grows, the log has caught up, or the member installs a snapshot.
     """
     member, behind = inputs.state.members[finding.peer], inputs.trends.log.behind.get(finding.peer)
-    grows = inputs.now - member.log_grew_after < WITHOUT_ENTRIES
+    grows = inputs.now - member.log_grew_after < _WITHOUT_ENTRIES
     installs = member.detected.reason is Reason.INSTALLING_SNAPSHOT
     return grows or installs or (behind is not None and behind <= CAUGHT_UP)
 
@@ -239,14 +244,14 @@ REPLICATION_STALLED: Final = HealthCheck(
     alert="RaftReplicationStalled",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=seconds(WITHOUT_ENTRIES),
+    raise_after=seconds(_WITHOUT_ENTRIES),
     summary="{member} is not receiving log entries.",
     solved="{member} was not receiving log entries.",
     step=causes.NO_ENTRIES.step,
     condition=_replication_stalled,
     subject=Subject.MEMBER,
     causes=(causes.FULL_DISK, causes.DISK_WAS_FULL, *causes.CATCHING_UP, *causes.OBSERVED, causes.MOVED),
-    detection=CheckDetection(needs=(LOGS,), can_tell=_can_tell_replication, warm_up=2 * WITHOUT_ENTRIES),
+    detection=CheckDetection(needs=(LOGS,), can_tell=_can_tell_replication, warm_up=2 * _WITHOUT_ENTRIES),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 

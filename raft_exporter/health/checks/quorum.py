@@ -182,6 +182,11 @@ def _step_for_each(inputs: CheckInput, found: Mapping[Cause | None, Sequence[str
     return " ".join((*steps, inputs.about(*chain(*found.values())).text(LAST_RESORT)))
 
 
+def count_of(needed: int, voters: int, left: int) -> str:
+    """Return the sentence that says how many voters a quorum needs, and how many are ``left``."""
+    return f"The cluster needs {needed} of its {voters} voters, and has {left}."
+
+
 def enough_of(lost: int, needed: int) -> str:
     """Return a sentence that says how many of the ``lost`` voters must return. Empty for a single voter.
 

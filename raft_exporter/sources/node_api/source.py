@@ -29,6 +29,7 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.input_counters import InputCounters
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import ApiConfig, ApiKind, NodeConfig
+from raft_exporter.config.urls import DEFAULT_PORTS
 from raft_exporter.health.checks import needs
 from raft_exporter.runtime.errors import NodeError, SealedError
 from raft_exporter.runtime.logs import event
@@ -193,7 +194,7 @@ class NodeSource(Poller):
     def port(self) -> int | None:
         """The TCP port of the URL. None for a socket."""
         url = urlsplit(self._url)
-        return url.port or {"http": 80, "https": 443}.get(url.scheme)
+        return url.port or DEFAULT_PORTS.get(url.scheme)
 
     @property
     def kind(self) -> ApiKind | None:
