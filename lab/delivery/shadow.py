@@ -39,7 +39,8 @@ class Shadow:
             if time - at < LOOKBACK and (witness is not Witness.ALONE or each.labels in raised)
         }
         self._exported_at = kept | dict.fromkeys(weights, time)
-        return Scrape(witness, dict.fromkeys(kept, 0.0) | weights, repair_of(second) or 0)
+        away = frozenset(second.moment.faults)
+        return Scrape(witness, dict.fromkeys(kept, 0.0) | weights, repair_of(second) or 0, away)
 
     def direct(self, time):
         second, posts = self.core.second, []

@@ -12,6 +12,7 @@ from raft_exporter.core.problems.problem import LINKS, RISK, WRITES, PresentProb
 from raft_exporter.core.writes import WORKING
 from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
 from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.consequences import explains
 
 _OF_CLUSTER: Final = {WRITES, RISK, LINKS}
@@ -119,6 +120,8 @@ def _is_covered(
     same = [alert for alert in alerts if alert.opened.subject == problem.subject]
     if any(problem.is_told_by(alert.opened) for alert in same):
         return True
+    if problem.check is NODE_ISOLATED:
+        return False  # the graver problem beside it is only a suspicion, which may never reach a person
     if any(alert.opened.gravity >= problem.gravity for alert in same):
         # A repair passes through other problems. Only one that lasts is worth another first step.
         return not any(each.needed_at == now and now - each.latest_since >= NEW_STEP for each in same)

@@ -8,10 +8,12 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.core.faults import LOST, Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Sight, Symptom
-from raft_exporter.core.problems.problem import LINKS, RISK, PresentProblem
+from raft_exporter.core.past import Topic
+from raft_exporter.core.problems.problem import LINKS, RISK, WRITES, PresentProblem
+from raft_exporter.core.story import Second
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
-from raft_exporter.health.checks import causes, connections, leader, quorum
+from raft_exporter.health.checks import causes, connections, large_packets, leader, quorum
 from raft_exporter.health.checks.check import Cause, CheckInput, Finding
 from raft_exporter.health.checks.failed_links import NO_RESTART_UNTIL_FIXED, SEND_DIRECTLY
 from raft_exporter.health.checks.link_texts import what_fails, where_to_look
@@ -75,6 +77,24 @@ def explanation_of(problem: PresentProblem, moment: ClusterMoment, inputs: Check
         blind = moment.leader if is_of_leader else inputs.state.node.id
         return Finding(cause=problem.cause, members=(blind or "",))
     return Finding(cause=problem.cause, members=(problem.peer,) if problem.peer else ())
+
+
+def with_lost_packets(
+    finding: Finding, problem: PresentProblem, second: Second, inputs: CheckInput
+) -> Finding:
+    """Return a finding that names the host that may be losing large packets, if that explains the problem.
+
+    The suspicion outlasts its sign, because TCP can take a minute to resend the packets of a handshake.
+    """
+    moment, past = second.moment, second.past
+    host = next((each for each in moment.sights if past.of(Symptom.LOSES_PACKETS, each).calm < 60), None)
+    is_symptom = all(
+        cause_of(peer, moment) in large_packets.SYMPTOMS or peer == host for peer in moment.faults
+    )
+    if host is None or not is_symptom or problem.subject not in {WRITES, RISK, *moment.faults}:
+        return finding
+    silent = [peer for peer in moment.sights if past.of(Topic.OUT, peer).calm < 60]
+    return large_packets.described(inputs, host, silent, past.now).explained(problem.check, finding)
 
 
 def _by_cause(peers: Collection[str], moment: ClusterMoment, inputs: CheckInput) -> ByCause:

@@ -9,7 +9,7 @@ from raft_exporter.health.checks.check import CheckInput, Finding, HealthCheck, 
 _LOCAL: Final = (
     *(data_lost.DATA_LOST, quorum.TWO_CLUSTERS),
     *(members.VOTERS_MISSING, members.FOLLOWER_LAGGING, members.TERM_TOO_HIGH, members.CERTIFICATE_EXPIRING),
-    # An isolated sidecar suspects a lost quorum, and the others report its member.
+    # An isolation follows from the members' views.
     *(each for each in CHECKS if each.subject is Subject.NODE and each is not node.NODE_ISOLATED),
 )
 

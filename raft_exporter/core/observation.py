@@ -104,6 +104,8 @@ class Symptom(StrEnum):
     FAILED_IN_GOSSIP = auto()
     ABSENT_FROM_GOSSIP = auto()
     AT_LOOPBACK = auto()
+    LOSES_PACKETS = auto()
+    """Its host may be losing large packets, which makes healthy servers seem hung."""
 
 
 class LocalFault(NamedTuple):

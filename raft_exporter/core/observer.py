@@ -16,6 +16,7 @@ from raft_exporter.core.observation import (
 )
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.connections import failed_in_gossip
+from raft_exporter.health.checks.large_packets import lost_packets
 from raft_exporter.health.checks.writes_unknown import why_blind
 from raft_exporter.health.maintenance import all_overrides, in_maintenance
 from raft_exporter.health.voters.cause_signs import own_signs
@@ -129,6 +130,8 @@ def _symptoms_of_others(inputs: CheckInput) -> Iterator[SignAt]:
     state, log = inputs.state, inputs.trends.log
     yield from ((peer, Symptom.FAILED_IN_GOSSIP) for peer in failed_in_gossip(inputs))
     yield from ((peer, Symptom.AT_LOOPBACK) for peer in state.identities.at_loopback)
+    if lost := lost_packets(inputs, None):
+        yield lost.host, Symptom.LOSES_PACKETS
     absent = state.recent_opinion(inputs.now).absent_from_gossip
     yield from ((peer, Symptom.ABSENT_FROM_GOSSIP) for peer in absent)
     for peer, member in state.members.items() if state.role(inputs.now) is Role.LEADER else ():

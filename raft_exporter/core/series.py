@@ -18,6 +18,7 @@ from raft_exporter.health.alerts.series import LAST_STEP
 from raft_exporter.health.alerts.weight import TextRank
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 
 _JUDGES: Final = Witness.MOST_REPORTS
@@ -98,6 +99,8 @@ def _level(alert: Alert, second: Second, own: str, witness: Witness) -> Witness 
         entry = second.moment.witnesses.row.get(own)
         sees = entry is not None and any((each.check, each.peer) == problem.key for each in entry.seen.faults)
         return _JUDGES if sees else None
+    if problem.check is NODE_ISOLATED:
+        return _JUDGES if problem.peer == own else None
     if witness is Witness.ALONE:
         can_suspect = alert.opened.check.meaning.claims_no_majority or alert.opened.gravity is Gravity.UNKNOWN
         if can_suspect:

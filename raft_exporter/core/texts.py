@@ -6,7 +6,7 @@ from typing import Final, NamedTuple
 from msgspec.structs import replace
 
 from raft_exporter.core.alerts import Alert
-from raft_exporter.core.explanations import cause_of, explanation_of
+from raft_exporter.core.explanations import cause_of, explanation_of, with_lost_packets
 from raft_exporter.core.faults import LOST, Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import LocalFault
@@ -54,7 +54,7 @@ class Texts(NamedTuple):
 def texts_of(problem: PresentProblem, second: Second, inputs: CheckInput, details: Details) -> Texts:
     """Return the words for a problem of the present second."""
     state, sidecar, moment = inputs.state, inputs.sidecar, second.moment
-    finding = _finding(problem, moment, inputs, details)
+    finding = with_lost_packets(_finding(problem, moment, inputs, details), problem, second, inputs)
     about = inputs.about(*finding.members)
     facts = worded.Problem(
         check=problem.check,

@@ -65,6 +65,8 @@ def test_after_a_partition_both_sides_tell_the_story_of_the_larger_one():
     alone = {"n3": {"views": {"n1": unreachable, "n2": unreachable}, "leader": ""}}
     hosts = Hosts().run(60, cut_off=["n3"], views={"n3": GONE}, own=alone)
     assert hosts.alerts("n3") == [("quorum_lost", "", (), False)]
+    hosts.run(20, cut_off=["n3"], views={"n3": GONE}, own=alone)
+    assert hosts.alerts("n3") == [("quorum_lost", "", (), False), ("node_isolated", "n3", (), False)]
     hosts.run(5)
     assert (hosts.alerts("n3"), len(hosts.sent)) == ([(*RISK, False)], 1)
 

@@ -66,13 +66,13 @@ def describe(run: Run, *, has_messages: bool) -> Iterator[str]:
 @click.option("--recordings", is_flag=True, help="Replay all recordings instead.")
 @click.option("--jobs", default=1, show_default=True, help="Number of processes.")
 def main(*, names: tuple[str, ...], seed: int, runs: int, recordings: bool, jobs: int) -> None:
-    """Print each run in which the new core is wrong or late, and the table."""
+    """Print each run in which a core is wrong or the new one is late, and the table."""
     seeds = [f"{_FAMILIES[each % len(_FAMILIES)]}:{each}" for each in range(seed, seed + runs)]
     results = []
     with ProcessPoolExecutor(jobs) as pool:
         for run in (pool.map if jobs > 1 else map)(run_of, names or (_RECORDINGS if recordings else seeds)):
             results.append(run)
-            if names or run.new.wrong or run.new.first_page > run.old.first_page + 15:
+            if names or run.old.wrong or run.new.wrong or run.new.first_page > run.old.first_page + 15:
                 print(*describe(run, has_messages=bool(names)), sep="\n", flush=True)
     rows = list(rows_of(results))
     finish(table([f"{len(results)} runs", "old", "new"], rows), {name: figures for name, *figures in rows})

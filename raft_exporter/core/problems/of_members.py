@@ -7,7 +7,7 @@ from raft_exporter.cluster.evidence import Sign
 from raft_exporter.core.elections import is_at_risk
 from raft_exporter.core.faults import Kind
 from raft_exporter.core.moment import ClusterMoment
-from raft_exporter.core.observation import Symptom
+from raft_exporter.core.observation import Sight, Symptom
 from raft_exporter.core.past import Past, Topic, kind_topic, link_subject
 from raft_exporter.core.problems.problem import LINKS, RISK, TICKET_WAIT, PresentProblem, is_muted
 from raft_exporter.core.writes import WORKING, Work
@@ -15,6 +15,7 @@ from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import causes, connections, members
 from raft_exporter.health.checks.check import Cause, HealthCheck
 from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_STALLED, PEER_UNREACHABLE
+from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 
 _DETECTED_AFTER: Final = 2
@@ -22,6 +23,8 @@ _DETECTED_AFTER: Final = 2
 _LINK_WAIT: Final = 22
 """Seconds for which a link must fail. TCP is slow to notice that it works again."""
 _CONFIRMED: Final = 3
+_ISOLATION_WAIT: Final = 10 + 2 * TICKET_WAIT
+"""Seconds until a sidecar reports that its node is isolated. The other sidecars' ticket should arrive first."""
 
 _PATIENCE: Final = {
     Kind.RECOVERING: 10,
@@ -53,10 +56,21 @@ _OF_SIGNS: Final[dict[Sign | Symptom, tuple[HealthCheck, Cause, int]]] = {
 
 def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield the problems. While writes are blocked, only the problem about them matters."""
-    if moment.writes.work is not Work.BLOCKED and moment.is_proven:
+    tickets: tuple[PresentProblem, ...] = ()
+    if not moment.is_proven:
+        tickets = tuple(_isolations(moment, past))
+    elif moment.writes.work is not Work.BLOCKED:
         yield from _risk(moment, past)
         tickets = (*_links(moment, past), *_faults(moment, past), *_signs(moment, past))
-        yield from (each for each in tickets if not is_muted(each.peer, each.check, moment, past))
+    yield from (each for each in tickets if not is_muted(each.peer, each.check, moment, past))
+
+
+def _isolations(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
+    """Without Prometheus, this ticket is all that a sidecar can prove if the other hosts have gone silent."""
+    if moment.writes.work is Work.BLOCKED and Sight.UNREACHABLE in moment.sights.values():
+        is_due = min(past.of(topic).lasted for topic in (Topic.UNPROVEN, Work.BLOCKED)) >= _ISOLATION_WAIT
+        for node in moment.witnesses.seen:
+            yield PresentProblem(f"isolation of {node}", NODE_ISOLATED, Gravity.WORK, is_due, node)
 
 
 def _overdue_by(peer: str, moment: ClusterMoment, past: Past) -> float:

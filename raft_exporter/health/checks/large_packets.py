@@ -19,7 +19,7 @@ _ABOUT_MEMBER: Final = (
     *(leader.LEADER_STALLED, leader.LEADER_UNRESPONSIVE),
     *(members.PEER_OFFLINE, members.PEER_STALLED, members.PEER_UNREACHABLE, members.REPLICATION_STALLED),
 )
-_SYMPTOMS: Final = {
+SYMPTOMS: Final = {
     None,
     *(causes.FROZEN, causes.BY_SIGN[Sign.NO_NEW_CONNECTIONS], causes.NOT_FOLLOWING, causes.NO_ENTRIES),
     *(causes.MAY_LEAD, causes.RETURNING, leader.NO_ELECTION_OR_AUDIT, *leader.SYMPTOMS),
@@ -57,7 +57,7 @@ class LostPackets:
         """
 
         def is_symptom(cause: Cause | None, peers: Sequence[str]) -> bool:
-            return cause in _SYMPTOMS or (cause is causes.HOST_SILENT and [*peers] == [self.host])
+            return cause in SYMPTOMS or (cause is causes.HOST_SILENT and [*peers] == [self.host])
 
         if check.meaning.about_voters:
             found = causes.why_lost(inputs, inputs.absent.keys() & set(finding.members))
@@ -93,10 +93,15 @@ def lost_packets(inputs: CheckInput, before: LostPackets | None) -> LostPackets 
         return before if is_settled else None
     if len(silent) < 2 or host is None or (before and before.host != host):
         return before
+    return described(inputs, host, silent, before.since if before else inputs.now)
+
+
+def described(inputs: CheckInput, host: str, silent: Sequence[str], since: float) -> LostPackets:
+    """Return the texts about a ``host``. The Raft ports of the ``silent`` members do not answer."""
     about = inputs.about(host)
     return LostPackets(
         host,
-        before.since if before else inputs.now,
+        since,
         about.text("Several servers seem hung, and {member} may be losing large packets."),
         f"The Raft ports of {inputs.state.names_of(silent)} do not answer, and the reports between "
         f"{inputs.name(host)} and the other sidecars time out.",
