@@ -24,7 +24,7 @@ _LINK_WAIT: Final = 22
 """Seconds for which a link must fail. TCP is slow to notice that it works again."""
 _CONFIRMED: Final = 3
 _ISOLATION_WAIT: Final = 10 + 2 * TICKET_WAIT
-"""Seconds until a sidecar reports that its node is isolated. The other sidecars' ticket should arrive first."""
+"""Seconds until a sidecar reports its own isolation. The ticket of the other sidecars should arrive first."""
 
 _PATIENCE: Final = {
     Kind.RECOVERING: 10,
