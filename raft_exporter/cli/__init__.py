@@ -18,6 +18,7 @@ _CONTEXT: Final = {"auto_envvar_prefix": "RAFT_EXPORTER", "help_option_names": [
 _TASKS: Final = {
     "Set up": {
         "setup": "Set up this host's sidecars for Vault, OpenBao, Consul or Nomad.",
+        "setup-pods": "Add the sidecar to the Helm values of Vault, OpenBao or Consul.",
         "run": "Run the sidecar.",
         "check-config": "Check a configuration file.",
         "rules": "Write the Prometheus alert rules.",

@@ -146,7 +146,7 @@ def _values(texts: Iterable[str]) -> Iterator[str]:
 
 def variables_without_effect(environment: Iterable[str]) -> Iterator[str]:
     """Yield a line for each environment variable that looks like a setting of ``run``, but is not one."""
-    flags = [name.upper() for name in ("config", *FLAGS)]
+    flags = [name.upper() for name in ("config", "secret_dir", *FLAGS)]
     run_variables = {f"{_PREFIX}RUN_{flag}" for flag in flags} | _CREDENTIALS
     others = tuple(f"{_PREFIX}{name.upper().replace('-', '_')}_" for name in main.commands if name != "run")
     for name in environment:

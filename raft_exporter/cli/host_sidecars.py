@@ -1,4 +1,4 @@
-"""The sidecars that systemd runs on this host."""
+"""The sidecars that systemd runs on this host, or the one in this pod."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -11,6 +11,7 @@ from raft_exporter import config as configuration
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_listen_address
 from raft_exporter.config.schema import DEFAULT_LISTEN, TlsConfig
+from raft_exporter.config.secret_dir import POD_SECRET_DIR, with_secret_dir
 from raft_exporter.runtime.errors import ClientError, ConfigError, StartError
 from raft_exporter.runtime.secret import Secret, secret_lines
 from raft_exporter.runtime.this_host import is_local_url
@@ -101,8 +102,9 @@ def _local_url(port: int) -> str:
 
 def sidecar_of(unit: Unit) -> HostSidecar:
     """Return how commands reach the sidecar of a unit."""
+    is_in_pod = unit == PLAIN and POD_SECRET_DIR.is_dir()
     try:
-        config = configuration.load(unit.config)
+        config = with_secret_dir(Config(), POD_SECRET_DIR) if is_in_pod else configuration.load(unit.config)
     except ConfigError:
         return HostSidecar(unit, f"unix:{unit.socket}", None)
     has_default_socket = config.web.socket is None and (unit.instance or unit == PLAIN)

@@ -1,7 +1,7 @@
-"""Options and metadata of Kubernetes resources, for the commands ``rules`` and ``dashboards``."""
+"""Options and metadata of Kubernetes resources, for the commands that write them."""
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Any, Final
 
 import click
@@ -10,26 +10,49 @@ import yaml
 from raft_exporter.runtime.text import shown
 
 # https://kubernetes.io/docs/concepts/overview/working-with-objects/ (labels, names)
-_NAMESPACE: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+_DNS_LABEL: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _LABEL_PART: Final = r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
 _LABEL: Final = re.compile(rf"([a-z0-9]([-a-z0-9.]{{0,251}}[a-z0-9])?/)?{_LABEL_PART}=({_LABEL_PART})?")
 
 
+class BlockDumper(yaml.SafeDumper):
+    """A YAML dumper that writes a text with line breaks as a block, so that it keeps its lines."""
+
+    @classmethod
+    def text_of(cls, document: Mapping[str, Any]) -> str:
+        """Return a document as YAML, with its keys in their order."""
+        return yaml.dump(document, Dumper=cls, sort_keys=False, allow_unicode=True, width=2**16)
+
+    def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
+        """Return the node of a text, a number or a boolean."""
+        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
+
+    def ignore_aliases(self, _: Any) -> bool:
+        """Write each value out, even if it occurs twice."""
+        return True
+
+
+def label_option[F: Callable[..., Any]](text: str) -> Callable[[F], F]:
+    """Return the option ``--label``, with this help ``text``."""
+    return click.option("--label", multiple=True, callback=_labels, metavar="KEY=VALUE", help=text)
+
+
 def metadata_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options ``--namespace`` and ``--label``."""
-    command = click.option(
-        "--label",
-        multiple=True,
-        callback=_labels,
-        metavar="KEY=VALUE",
-        help="Label of the resources. Repeatable.",
-    )(command)
-    return click.option("--namespace", callback=_namespace, help="Namespace of the resources.")(command)
+    command = label_option("Label of the resources. Repeatable.")(command)
+    return click.option("--namespace", callback=dns_label, help="Namespace of the resources.")(command)
 
 
-def _namespace(_: click.Context, __: click.Parameter, text: str | None) -> str | None:
-    if text is not None and not _NAMESPACE.fullmatch(text):
-        raise click.BadParameter(f"expected the name of a Kubernetes namespace, got {shown(text)}")
+def is_dns_label(text: str) -> bool:
+    """Return whether a text can be the name of a namespace, a release or a Secret."""
+    return _DNS_LABEL.fullmatch(text) is not None
+
+
+def dns_label(_: click.Context, option: click.Parameter, text: str | None) -> str | None:
+    """Check the value of ``--namespace`` or ``--release``."""
+    if text is not None and not is_dns_label(text):
+        kind = "Kubernetes namespace" if option.name == "namespace" else "Helm release"
+        raise click.BadParameter(f"expected the name of a {kind}, got {shown(text)}")
     return text
 
 

@@ -5,9 +5,8 @@ from pathlib import Path
 from typing import Any, Final, Literal, TypeAlias, get_args
 
 import click
-import yaml
 
-from raft_exporter.cli.kubernetes import check_format, metadata_options, resource_head
+from raft_exporter.cli.kubernetes import BlockDumper, check_format, metadata_options, resource_head
 from raft_exporter.cli.site_options import Site, checked, site_options
 from raft_exporter.cli.site_rules import RuleEngine, adapted_rules
 from raft_exporter.config.alert_labels import OF_VERDICT, parse_alert_label, parse_link
@@ -83,7 +82,7 @@ def rules(
     _check_alert_labels(site)
     name, text = ALERT_FILE, rules_text()
     if alerts_only or (site, target, format_) != (Site(), "prometheus", "prometheus"):
-        text = _dumped(adapted_rules(text, site, target, alerts_only=alerts_only))
+        text = BlockDumper.text_of(adapted_rules(text, site, target, alerts_only=alerts_only))
     if format_ == "kubernetes":
         name, text = _KUBERNETES_FILE, _prometheus_rule(text, namespace, label)
     if to is None:
@@ -103,17 +102,6 @@ def _check_alert_labels(site: Site) -> None:
             raise click.BadParameter(
                 f"the rules use the label {name!r}: choose another name", param_hint="'--alert-label'"
             )
-
-
-class _Dumper(yaml.SafeDumper):
-    """A YAML dumper that writes a text with line breaks as a block, so that expressions keep their lines."""
-
-    def represent_scalar(self, tag: str, value: Any, style: str | None = None) -> yaml.ScalarNode:
-        return super().represent_scalar(tag, value, "|" if "\n" in value else style)
-
-
-def _dumped(document: dict[str, Any]) -> str:
-    return yaml.dump(document, Dumper=_Dumper, sort_keys=False, allow_unicode=True, width=2**16)
 
 
 def _prometheus_rule(document: str, namespace: str | None, labels: dict[str, str]) -> str:

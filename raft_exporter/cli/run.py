@@ -19,6 +19,7 @@ from raft_exporter.config import Config
 from raft_exporter.config.programs import SYSTEM_NAMES
 from raft_exporter.config.protection import check_kept, has_listen_of_setup, in_use
 from raft_exporter.config.schema import ProbePort
+from raft_exporter.config.secret_dir import with_secret_dir
 from raft_exporter.config.strict_yaml import Faults, read_text
 from raft_exporter.runtime.dns_lookups import LookupThreads
 from raft_exporter.runtime.errors import RaftExporterError
@@ -26,12 +27,14 @@ from raft_exporter.runtime.logs import Level, LogFormat, event, setup
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.systemd import Notifier
 from raft_exporter.runtime.tasks import Tasks, start_once
+from raft_exporter.runtime.watched_files import state_of
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS
 
 _log = logging.getLogger(__name__)
 
 _STOP_SIGNALS: Final = (signal.SIGTERM, signal.SIGINT)
+_WATCH_INTERVAL: Final = 5.0
 _M_ARENA_MAX: Final = -8
 """The option of the C function ``mallopt`` that limits the number of heaps."""
 
@@ -119,14 +122,21 @@ _M_ARENA_MAX: Final = -8
 @click.option(
     "--web-config", metavar="PATH", help="Web configuration file with TLS and basic authentication settings."
 )
+@click.option(
+    "--secret-dir",
+    type=click.Path(path_type=Path),
+    metavar="DIR",
+    help="Folder with the Secret from setup-pods. It turns on TLS, the password and signed reports.",
+)
 @click.option("--store", metavar="PATH", help="Database for state, overrides and the event log.")
 @click.option("--log-level", type=click.Choice(get_args(Level)), help="Minimum level of log messages.")
 @click.option("--log-format", type=click.Choice(get_args(LogFormat)), help="Format of log messages.")
-def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> None:
+def run(config: Path | None, secret_dir: Path | None, **flags: str | bool | tuple[str, ...] | None) -> None:
     """Run the sidecar.
 
     Run one sidecar next to each Raft node. Flags override the configuration file. SIGHUP reloads the file. If
-    the new configuration is invalid, the sidecar keeps the old one.
+    the new configuration is invalid, the sidecar keeps the old one. A file in --secret-dir is reloaded
+    when it changes.
     """
     loaded = Config()
 
@@ -135,7 +145,8 @@ def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> No
         new = configuration.load(config) if config else Config()
         check_kept(in_use({"keys": loaded != Config()}), in_use({"keys": new != Config()}), f"{config}: ")
         loaded = new
-        return with_flags(with_unit_files(new, os.environ), flags)
+        new = with_flags(with_unit_files(new, os.environ), flags)
+        return with_secret_dir(new, secret_dir) if secret_dir else new
 
     _use_one_heap()
     settings = load()
@@ -143,7 +154,10 @@ def run(config: Path | None, **flags: str | bool | tuple[str, ...] | None) -> No
     for warning in variables_without_effect(os.environ):
         event(_log, logging.WARNING, "setting without effect", setting=warning)
     is_by_user = bool(flags["listen"]) or (settings.web.listen is not None and not _is_from_setup(config))
-    asyncio.run(_run(settings, load, refuses_strangers=_has_credentials(settings) and not is_by_user))
+    watched = config if config and config.parent == secret_dir else None
+    asyncio.run(
+        _run(settings, load, watched, refuses_strangers=_has_credentials(settings) and not is_by_user)
+    )
 
 
 def _is_from_setup(path: Path | None) -> bool:
@@ -167,7 +181,9 @@ def _use_one_heap() -> None:
         ctypes.CDLL(None).mallopt(_M_ARENA_MAX, 1)
 
 
-async def _run(config: Config, load: Callable[[], Config], *, refuses_strangers: bool) -> None:
+async def _run(
+    config: Config, load: Callable[[], Config], watched: Path | None, *, refuses_strangers: bool
+) -> None:
     stop, hangup = asyncio.Event(), asyncio.Event()
     loop = asyncio.get_running_loop()
     loop.set_default_executor(LookupThreads())
@@ -182,6 +198,8 @@ async def _run(config: Config, load: Callable[[], Config], *, refuses_strangers:
         if await _finished_before(stop, sidecar.start()):
             notifier.ready()
             tasks.start("reload", partial(_reload_on, hangup, sidecar, notifier))
+            if watched:
+                tasks.start("configuration", partial(_signal_changes, watched, hangup))
             await sidecar.run_until(stop, notifier.alive)
         event(_log, logging.INFO, "stopping")
     finally:
@@ -201,6 +219,16 @@ async def _finished_before(stop: asyncio.Event, start: Coroutine[Any, Any, objec
         return False
     starting.result()
     return True
+
+
+async def _signal_changes(path: Path, hangup: asyncio.Event) -> None:
+    """Ask for a reload when the kubelet has updated a file. A pod has no simple way to send SIGHUP."""
+    known = await asyncio.to_thread(state_of, [path])
+    while True:
+        await asyncio.sleep(_WATCH_INTERVAL)
+        before, known = known, await asyncio.to_thread(state_of, [path])
+        if known != before:
+            hangup.set()
 
 
 async def _reload_on(hangup: asyncio.Event, sidecar: Sidecar, notifier: Notifier) -> None:

@@ -54,17 +54,22 @@ def _all_selectors(context: click.Context, option: click.Parameter, value: Any) 
     return ", ".join(checked(parse_selector)(context, option, value))
 
 
+def cluster_label_option[F: Callable[..., Any]](command: F) -> F:
+    """Add the option ``--cluster-label``."""
+    return click.option(
+        "--cluster-label",
+        default="cluster",
+        show_default=True,
+        metavar="NAME",
+        callback=checked(alert_labels.parse_target_label),
+        help="The target label with the name of the Raft cluster.",
+    )(command)
+
+
 def site_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options, such as ``--cluster-label``, that ``rules`` and ``dashboards`` both need."""
     options = (
-        click.option(
-            "--cluster-label",
-            default="cluster",
-            show_default=True,
-            metavar="NAME",
-            callback=checked(alert_labels.parse_target_label),
-            help="The target label with the name of the Raft cluster.",
-        ),
+        cluster_label_option,
         click.option(
             "--keep-label",
             multiple=True,

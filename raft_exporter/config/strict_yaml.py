@@ -122,12 +122,15 @@ def read_text(path: Path, faults: Faults) -> str:
         raise faults.fatal("", str(error)) from None
 
 
-def read_tree(text: str, faults: Faults) -> Tree:
-    """Parse one YAML document. Raise ConfigError if it has no valid structure."""
+def read_tree(text: str, faults: Faults, unquoted: type[str] = str) -> Tree:
+    """Parse one YAML document. Raise ConfigError if it has no valid structure.
+
+    The values without quotes get the type ``unquoted``.
+    """
     if len(text) > MAX_BYTES or len(text.encode("utf-8", "surrogatepass")) > MAX_BYTES:
         raise faults.fatal("", _TOO_LARGE)
     try:
-        return _Builder(text, faults).document()
+        return _Builder(text, faults, unquoted).document()
     except yaml.MarkedYAMLError as error:
         mark = error.problem_mark or error.context_mark
         path = f"line {mark.line + 1}, column {mark.column + 1}" if mark else ""
@@ -209,7 +212,8 @@ def check_bounds(struct: msgspec.Struct, path: str, faults: Faults) -> None:
 class _Builder:
     """Converts parse events to a tree."""
 
-    def __init__(self, text: str, faults: Faults) -> None:
+    def __init__(self, text: str, faults: Faults, unquoted: type[str]) -> None:
+        self._unquoted = unquoted
         self._events: Iterator[yaml.Event] = yaml.parse(text, Loader=LOADER)
         self._faults = faults
         self._values = 0
@@ -244,7 +248,7 @@ class _Builder:
             return self._sequence(path, depth)
         if isinstance(event, yaml.ScalarEvent):
             text = self._text(event, path)
-            return None if not event.style and text in _NULL else text
+            return text if event.style else None if text in _NULL else self._unquoted(text)
         return None
 
     def _text(self, event: yaml.ScalarEvent, path: str) -> str:

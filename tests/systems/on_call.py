@@ -20,7 +20,7 @@ from lab.servers.cluster import Cluster
 from lab.servers.variants import VARIANTS
 from lab.timeline import Timeline
 from lab.waiting import PATIENCE, require, within
-from raft_exporter.cli.host_setup.files import WEB_TOKEN
+from raft_exporter.config.secret_dir import WEB_TOKEN
 
 PAGE = "RaftDataLost"
 DIRECT, SCRAPED = "prod", "scraped"

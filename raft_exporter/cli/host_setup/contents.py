@@ -74,6 +74,11 @@ class SidecarFiles:
         return name in self.wanted and self.wanted[name].origin == _RANDOM
 
 
+def new_secret() -> str:
+    """Return a random token or password."""
+    return secrets.token_hex(32)
+
+
 def kind_of(name: str) -> str:
     """Return the value of ``--replace`` that selects the file ``name``: "token", "tls" or "secrets"."""
     return next(kind for kind, names in KINDS.items() if name in names)
@@ -91,7 +96,7 @@ def choose(paths: Mapping[str, Path], given: Mapping[str, Content], replace: Col
         # Replace both files, because a certificate and its key only work together.
         names |= {CERT, KEY}
     wanted = {
-        **{name: Content(f"{secrets.token_hex(32)}\n", _RANDOM) for name in KINDS["secrets"]},
+        **{name: Content(f"{new_secret()}\n", _RANDOM) for name in KINDS["secrets"]},
         **existing,
         **_read({name: new_version(path) for name, path in paths.items()}),
         **{name: each for name, each in given.items() if name in names or name not in existing},

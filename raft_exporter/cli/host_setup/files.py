@@ -14,13 +14,12 @@ from typing import IO, Final
 
 import click
 
+from raft_exporter.config.secret_dir import SECRET, WEB_TOKEN
 from raft_exporter.runtime.errors import SetupError, system_reason
 from raft_exporter.runtime.secret import Secret, secret_lines
 from raft_exporter.runtime.text import read_utf8
 
 NODE_TOKEN: Final = "node.token"  # noqa: S105 - the name of the file
-WEB_TOKEN: Final = "web.token"  # noqa: S105 - the name of the file
-SECRET: Final = "sidecars.secret"  # noqa: S105 - the name of the file
 PASSWORD: Final = "web.password"  # noqa: S105 - the name of the file
 """The password for Prometheus and people. Only a sidecar with TLS has it."""
 CA, CERT, KEY = "ca.pem", "client.pem", "client.key"

@@ -13,11 +13,11 @@ from raft_exporter.cli.host_setup.listener import join_address
 from raft_exporter.cli.host_setup.port_tls import USER
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_setup.sidecar_plan import SidecarPlan
-from raft_exporter.cli.host_setup.tls_folder import CA_FILE
 from raft_exporter.cli.host_sidecars import sidecar_of
 from raft_exporter.cli.output import show
 from raft_exporter.cli.terminal import Terminal
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.config.secret_dir import CA_FILE
 from raft_exporter.health.checks.needs import DISK
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.sources.sidecars.refusals import CERTIFICATE_HINTS, HINTS

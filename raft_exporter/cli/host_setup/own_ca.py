@@ -19,7 +19,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from raft_exporter.cli.host_setup.ca_domains import constraints_for, general_name, is_permitted
 from raft_exporter.cli.host_setup.files import Content
-from raft_exporter.cli.host_setup.tls_folder import CA_FILE, CERT_FILE, KEY_FILE
+from raft_exporter.config.secret_dir import CA_FILE, CERT_FILE, KEY_FILE
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.units import Unit
 
@@ -96,11 +96,18 @@ class Authority(NamedTuple):
         """
         if reason := self.why_not_for(hosts):
             raise SetupError(reason)
-        names = x509.SubjectAlternativeName(map(general_name, dict.fromkeys((*sorted(hosts), *_LOOPBACK))))
-        key, certificate = self._present(folder, names) or self._issue(names)
+        names = _names(hosts)
+        pair = self._present(folder, names) or self._issue(names)
+        texts = self._texts(*pair)
+        return {CA_FILE: texts[CA_FILE], AUTHORITY_FILE: self.text} | texts
+
+    def issued(self, hosts: Collection[str]) -> dict[str, str]:
+        """Return the files of a new certificate for these ``hosts``, without the CA's key."""
+        return self._texts(*self._issue(_names(hosts)))
+
+    def _texts(self, key: ec.EllipticCurvePrivateKey, certificate: x509.Certificate) -> dict[str, str]:
         return {
             CA_FILE: _certificate_text(self.certificate),
-            AUTHORITY_FILE: self.text,
             KEY_FILE: _key_text(key),
             CERT_FILE: _certificate_text(certificate),
         }
@@ -138,6 +145,10 @@ def _pair(key_pem: bytes, certificate_pem: bytes) -> _Pair:
     if not isinstance(key, ec.EllipticCurvePrivateKey) or key.public_key() != certificate.public_key():
         raise ValueError("expected the key of the certificate")
     return key, certificate
+
+
+def _names(hosts: Collection[str]) -> x509.SubjectAlternativeName:
+    return x509.SubjectAlternativeName(map(general_name, dict.fromkeys((*sorted(hosts), *_LOOPBACK))))
 
 
 def _new_key() -> ec.EllipticCurvePrivateKey:

@@ -15,17 +15,7 @@ from raft_exporter.cli.host_setup import port_tls, shell
 from raft_exporter.cli.host_setup.access import check_access
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.contents import KINDS, SidecarFiles, choose, kind_of
-from raft_exporter.cli.host_setup.files import (
-    CA,
-    CERT,
-    KEY,
-    NODE_TOKEN,
-    PASSWORD,
-    SECRET,
-    TLS_FILES,
-    WEB_TOKEN,
-    Content,
-)
+from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN, PASSWORD, TLS_FILES, Content
 from raft_exporter.cli.host_setup.join_file import JOIN_ORIGIN, SharedSettings
 from raft_exporter.cli.host_setup.listener import find_listener, with_tls
 from raft_exporter.cli.host_setup.other_hosts import refuse_second_secret
@@ -34,11 +24,11 @@ from raft_exporter.cli.host_setup.processes import LocalServer
 from raft_exporter.cli.host_setup.sidecar_config import RESTART_TIME, configuration_text
 from raft_exporter.cli.host_setup.sidecar_plan import SetupOptions, SidecarPlan, how_to_name_token, own_paths
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS, ServerSystem
-from raft_exporter.cli.host_setup.tls_folder import CA_FILE
 from raft_exporter.cli.host_setup.write_probe import check_versions, edited_config
 from raft_exporter.cli.host_sidecars import USUAL_PORTS, port_of
 from raft_exporter.config import Config
 from raft_exporter.config.durations import format_duration
+from raft_exporter.config.secret_dir import CA_FILE, SECRET, WEB_TOKEN
 from raft_exporter.runtime.errors import SetupError, TlsFilesError
 from raft_exporter.runtime.units import PLAIN, Unit, units
 

@@ -22,18 +22,12 @@ from raft_exporter.cli.host_setup.sandbox import require_readable
 from raft_exporter.cli.host_setup.sidecar_config import yaml_text
 from raft_exporter.cli.host_setup.sidecar_plan import PortTls, SetupOptions, SidecarPlan, own_web_file
 from raft_exporter.cli.host_setup.systems import ServerSystem
-from raft_exporter.cli.host_setup.tls_folder import (
-    CA_FILE,
-    CERT_FILE,
-    KEY_FILE,
-    check_folder,
-    files_in,
-    folder_warnings,
-)
+from raft_exporter.cli.host_setup.tls_folder import check_folder, files_in, folder_warnings
 from raft_exporter.cli.host_setup.yaml_edit import with_keys
 from raft_exporter.cli.host_sidecars import USUAL_PORTS, sidecar_of
 from raft_exporter.config import Config
 from raft_exporter.config.schema import TlsConfig
+from raft_exporter.config.secret_dir import CA_FILE, CERT_FILE, KEY_FILE
 from raft_exporter.runtime.errors import ClientError, SetupError
 from raft_exporter.runtime.units import Unit
 from raft_exporter.web.client import Credentials, SidecarClient, cause_of
@@ -262,24 +256,32 @@ def _missing_keys(unit: Unit, config: Config, folder: Path) -> dict[str, str]:
     return keys
 
 
+def new_web_text(password: str, certificate: str, key: str) -> str:
+    """Return a web configuration file that requires TLS with these two files, and the password."""
+    return (
+        f"tls_server_config:\n  cert_file: {yaml_text(certificate)}\n  key_file: {yaml_text(key)}\n"
+        f"basic_auth_users:\n  {USER}: {yaml_text(_hashed(password))} # the hash of {PASSWORD}\n"
+    )
+
+
+def _hashed(password: str) -> str:
+    return bcrypt.hashpw(password.encode(), bcrypt.gensalt(_COST)).decode()
+
+
 def _web_text(plan: SidecarPlan, folder: Path) -> str:
     """Return the new text of the web configuration file, or an empty text if the present one is right.
 
     The user's additions to an existing file stay, such as further users.
     """
-    path, password = own_web_file(plan.unit), plan.files.wanted[PASSWORD].password.reveal().encode()
-    hashed = bcrypt.hashpw(password, bcrypt.gensalt(_COST)).decode()
+    path, password = own_web_file(plan.unit), plan.files.wanted[PASSWORD].password.reveal()
     certificate, key = str(folder / CERT_FILE), str(folder / KEY_FILE)
     if not path.exists():
-        return (
-            "# Written by raft-exporter setup. A later run keeps what you add, such as further users.\n"
-            f"tls_server_config:\n  cert_file: {yaml_text(certificate)}\n  key_file: {yaml_text(key)}\n"
-            f"basic_auth_users:\n  {USER}: {yaml_text(hashed)} # the hash of {PASSWORD}\n"
-        )
-    text = read_text(path)
+        comment = "# Written by raft-exporter setup. A later run keeps what you add, such as further users.\n"
+        return comment + new_web_text(password, certificate, key)
+    text, hashed = read_text(path), _hashed(password)
     with suppress(yaml.YAMLError, LookupError, TypeError, AttributeError, ValueError):
         present = yaml.safe_load(text)["basic_auth_users"][USER]
-        hashed = present if bcrypt.checkpw(password, present.encode()) else hashed
+        hashed = present if bcrypt.checkpw(password.encode(), present.encode()) else hashed
     keys = {"tls_server_config.cert_file": certificate, "tls_server_config.key_file": key}
     edited = with_keys(text, keys | {f"basic_auth_users.{USER}": hashed}, path)
     return "" if yaml.safe_load(edited) == yaml.safe_load(text) else edited

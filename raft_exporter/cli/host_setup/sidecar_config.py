@@ -11,9 +11,10 @@ import yaml
 from msgspec.structs import replace
 
 from raft_exporter import config as configuration
-from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN, SECRET, WEB_TOKEN
+from raft_exporter.cli.host_setup.files import CA, CERT, KEY, NODE_TOKEN
 from raft_exporter.cli.host_sidecars import USUAL_PORTS
 from raft_exporter.config.durations import format_duration
+from raft_exporter.config.secret_dir import SECRET, WEB_TOKEN
 from raft_exporter.runtime.errors import ConfigError
 
 RESTART_TIME: Final = 300.0

@@ -16,6 +16,7 @@ from raft_exporter.cli.host_setup.shell import Administrator
 from raft_exporter.cli.host_setup.systems import ServerSystem
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.config.schema import ClusterConfig
+from raft_exporter.config.secret_dir import WEB_FILE
 from raft_exporter.runtime.errors import SetupError
 from raft_exporter.runtime.this_host import is_this_host, resolves_here
 from raft_exporter.runtime.units import Unit
@@ -194,7 +195,7 @@ def own_paths(unit: Unit) -> dict[str, Path]:
 
 def own_web_file(unit: Unit) -> Path:
     """Return where ``setup`` puts the web configuration file, which turns on TLS and the password."""
-    return unit.config.parent / unit.instance / "web-tls.yml"
+    return unit.config.parent / unit.instance / WEB_FILE
 
 
 def how_to_name_token(plan: SidecarPlan) -> str:

@@ -17,6 +17,7 @@ from typing import Final
 from raft_exporter.cli.host_setup.files import CA, CERT, KEY, read_pem
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.config.schema import TlsConfig
+from raft_exporter.config.secret_dir import CA_FILE, CERT_FILE, KEY_FILE
 from raft_exporter.health.inputs.certificates import SERVED_KEY, Certificate
 from raft_exporter.health.inputs.durations import expiry, in_words
 from raft_exporter.runtime.errors import NodeError, SetupError, system_reason
@@ -24,9 +25,6 @@ from raft_exporter.runtime.text import one_line
 from raft_exporter.sources import certificate_files
 from raft_exporter.sources.tls import sign_of, tls_context, verified_chain
 
-CERT_FILE: Final = "tls.crt"
-KEY_FILE: Final = "tls.key"
-CA_FILE: Final = "ca.crt"
 _KINDS: Final = {CERT_FILE: CERT, KEY_FILE: KEY, CA_FILE: CA}
 _CA_KEY: Final = "reports.tls.ca_file"
 _OF_A_SERVER: Final = re.compile(r"server\.[^.]+\.(consul|nomad)")

@@ -8,7 +8,8 @@ import trustme
 
 from raft_exporter.cli.host_setup import files
 from raft_exporter.cli.host_setup.contents import choose
-from raft_exporter.cli.host_setup.files import CERT, KEY, NODE_TOKEN, SECRET, Content
+from raft_exporter.cli.host_setup.files import CERT, KEY, NODE_TOKEN, Content
+from raft_exporter.config.secret_dir import SECRET
 from raft_exporter.runtime.errors import SetupError
 
 GIVEN = {NODE_TOKEN: Content("given\n", "the join file")}
