@@ -9,10 +9,12 @@ from raft_exporter.health.alerts.gravity import Gravity, gravity_of
 from raft_exporter.health.alerts.repair import ending_repair
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.checks.node import (
     NODE_ISOLATED,
+    NODE_REMOVED,
     SOURCE_DOWN,
     STATE_UNKNOWN,
     TEST_ALERT,
@@ -108,7 +110,16 @@ or
   unless on (cluster, namespace) raft_cluster_repair >= {repair}
 )"""
 
+_OTHER_DATA: Final = """
+or on (cluster, namespace)
+# 3: the sidecars are new, and only Prometheus knows that the cluster had other data. This adds a link.
+(raft_cluster_witness and on (cluster, namespace) raft:data_missing == 3)
+or on (cluster, namespace)
+# The page stays while those sidecars restart.
+({firing} and on (cluster, namespace) raft:data_missing)"""
+
 _OWN_CONDITIONS: Final = {
+    DATA_LOST: _PAGE + _OTHER_DATA,
     QUORUM_LOST: _QUORUM_LOST + _WITH_RESOLUTION,
     QUORUM_AT_RISK: _QUORUM_AT_RISK,
     NO_LEADER: _NO_LEADER + _WITH_RESOLUTION,
@@ -118,7 +129,8 @@ _OWN_CONDITIONS: Final = {
 
 _SPLIT: Final = 'ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}'
 _TWO_CLUSTERS: Final = f'last_over_time(raft_cluster_alert{{raft_check="two_clusters"}}[{PAGE_RANGE}s]) >= 2'
-_DATA_LOST: Final = 'raft_cluster_alert{raft_check="data_lost"} >= 2'
+_DATA_MISSING: Final = "raft:data_missing >= 2"
+_DATA_LOST: Final = f'raft_cluster_alert{{raft_check="data_lost"}} >= 2 or {_DATA_MISSING}'
 _UNKNOWN: Final = 'ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}'
 _COVERED_BY: Final = {
     QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST),
@@ -128,7 +140,8 @@ _COVERED_BY: Final = {
     NODE_ISOLATED: (
         'ALERTS{alertname=~"RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk", alertstate="firing"}',
     ),
-    SOURCE_DOWN: (_UNKNOWN,),
+    SOURCE_DOWN: (_UNKNOWN, _DATA_MISSING),
+    NODE_REMOVED: (_DATA_MISSING,),
     TOKEN_REFUSED: (_UNKNOWN, _SPLIT, _DATA_LOST),
     STATE_UNKNOWN: (_UNKNOWN, _SPLIT, _DATA_LOST),
 }
@@ -209,9 +222,16 @@ _EXTERNAL_CLUSTER: Final = (
 )
 _DESCRIPTION: Final = (
     "{{with $labels.raft_text}}{{.}} {{end}}"
-    "{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}"
+    "{{or $labels.raft_step `STEP`}}"
     "{{with $labels.raft_more}} {{.}}{{end}}"
 )
+_USUAL_STEP: Final = "Run raft-exporter health on a host of the cluster."
+_OWN_STEPS: Final = {
+    DATA_LOST: "The servers do not have the data that they had before. New sidecars do not show that. Keep "
+    "the clients away, and delete no volume. Mount the old volumes again, or restore a backup. If this was "
+    "planned, run raft-exporter accept-loss."
+}
+"""The first step of an alert for which no sidecar exports one."""
 
 
 def groups() -> str:
@@ -243,7 +263,7 @@ def _alert(check: HealthCheck) -> str:
     labels["external_cluster"] = _EXTERNAL_CLUSTER
     annotations = {
         "summary": f"{EXTERNAL}{PLACE}: {{{{or $labels.raft_title {_usual_title(check)}}}}}",
-        "description": _DESCRIPTION,
+        "description": _DESCRIPTION.replace("STEP", _OWN_STEPS.get(check, _USUAL_STEP)),
         "resolution": "{{with $labels.raft_resolution}}" + EXTERNAL + PLACE + ": {{.}}{{end}}",
         "runbook_url": _link(f"{RUNBOOK_PATH}#{check.alert.lower()}"),
         "dashboard_url": _link("/"),

@@ -153,6 +153,58 @@ groups:
       max by (cluster, namespace, job, instance, raft_peer) (raft_cluster_witness)
       and on (cluster, namespace, job, instance) raft_cluster_alert
 
+  - record: raft:data_missing
+    expr: |
+      (
+        # 3: the sidecars know other data.
+        3 * group by (cluster, namespace) (raft_cluster_identity)
+        or on (cluster, namespace)
+        # 2: each sidecar that answers has an empty server.
+        2 * (
+          group by (cluster, namespace) (raft_cluster_empty)
+          unless on (cluster, namespace) (raft_cluster_witness unless on (cluster, namespace, job, instance) raft_cluster_empty)
+        )
+        or on (cluster, namespace)
+        # 1: no sidecar can tell, as while new pods are sealed.
+        group by (cluster, namespace) (last_over_time(raft:known_data[50m]))
+      )
+      # Prometheus knows the data of this cluster, and no sidecar has any of its ids.
+      and on (cluster, namespace) last_over_time(raft:known_data[50m])
+      unless on (cluster, namespace) (raft_cluster_identity and on (cluster, namespace, raft_id) last_over_time(raft:known_data[50m]))
+      # A person has accepted the loss, or has announced it to the sidecars that are gone.
+      unless on (cluster, namespace) (raft_cluster_acceptance or last_over_time(raft_cluster_acceptance[1h]) > time())
+
+  - record: raft:known_data
+    expr: |
+      # The ids of the cluster's data. While that data is missing, the old ids stay, as long as the cluster has a sidecar.
+      group by (cluster, namespace, raft_id) (
+        (raft_cluster_identity unless on (cluster, namespace) raft:data_missing)
+        or
+        (
+          last_over_time(raft:known_data[50m])
+          and on (cluster, namespace) raft:data_missing
+          and on (cluster, namespace) (raft_cluster_witness or raft:sidecar_unseen)
+        )
+      )
+
+  - alert: RaftServersEmpty
+    expr: |
+      # 2: the servers had data, and are empty. This adds the link to one sidecar.
+      topk by (cluster, namespace) (1,
+        group by (cluster, namespace, raft_url) (raft_cluster_witness and on (cluster, namespace) raft:data_missing == 2)
+      )
+    for: 30s
+    keep_firing_for: 1m
+    labels:
+      severity: critical
+      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
+      raft_url: ""
+    annotations:
+      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: No writes are possible. The servers have started without their data."
+      description: "Find the old volumes, delete none of them, and mount them again. In Kubernetes, run kubectl get pv,pvc. Do not initialize the cluster, unless the volumes are gone and you restore a backup. If this was planned, run raft-exporter accept-loss."
+      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftserversempty{{end}}"
+      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
+
   - alert: RaftExporterDown
     expr: |
       (
@@ -396,6 +448,12 @@ groups:
           # 2 or more: the sidecar is neither alone nor outvoted.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="data_lost"}[210s]) >= 2
+          or on (cluster, namespace)
+          # 3: the sidecars are new, and only Prometheus knows that the cluster had other data. This adds a link.
+          (raft_cluster_witness and on (cluster, namespace) raft:data_missing == 3)
+          or on (cluster, namespace)
+          # The page stays while those sidecars restart.
+          (ALERTS{alertname="RaftDataLost", alertstate="firing"} and on (cluster, namespace) raft:data_missing)
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -420,7 +478,7 @@ groups:
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{or $labels.raft_title `Committed writes are missing.`}}"
-      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `Run raft-exporter health on a host of the cluster.`}}{{with $labels.raft_more}} {{.}}{{end}}"
+      description: "{{with $labels.raft_text}}{{.}} {{end}}{{or $labels.raft_step `The servers do not have the data that they had before. New sidecars do not show that. Keep the clients away, and delete no volume. Mount the old volumes again, or restore a backup. If this was planned, run raft-exporter accept-loss.`}}{{with $labels.raft_more}} {{.}}{{end}}"
       resolution: "{{with $labels.raft_resolution}}{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: {{.}}{{end}}"
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftdatalost{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
@@ -781,7 +839,7 @@ groups:
             (last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[75s]) >= 2 and on (cluster, namespace, job, instance) raft_cluster_witness == 1)
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
+          unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftQuorumAtRisk", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -838,7 +896,7 @@ groups:
             (raft_cluster_alert{raft_check="writes_unknown", raft_resolution!=""} > 0 and on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((raft_cluster_alert{raft_check="quorum_lost"} > 1 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
+          unless on (cluster, namespace) ((raft_cluster_alert{raft_check="quorum_lost"} > 1 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftWritesUnknown", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1145,7 +1203,7 @@ groups:
             (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
+          unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1515,16 +1573,20 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
-          # The range keeps the ticket while a sidecar restarts, and finds the problem again.
-          last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
-          # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
-          unless on (cluster, namespace) raft_cluster_repair >= 1
-          # The old sample does not begin the alert again when that repair expires.
-          unless on (cluster, namespace)
-          (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
-          or
-          (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
+          (
+            # 2 or more: the sidecar is neither alone nor outvoted.
+            # The range keeps the ticket while a sidecar restarts, and finds the problem again.
+            last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
+            # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
+            unless on (cluster, namespace) raft_cluster_repair >= 1
+            # The old sample does not begin the alert again when that repair expires.
+            unless on (cluster, namespace)
+            (max_over_time(raft_cluster_repair[180s]) >= 1 unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
+            or
+            (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
+          )
+          # It does not begin beside an alert that its sidecar can't know of.
+          unless on (cluster, namespace) ((raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1796,7 +1858,7 @@ groups:
             (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
+          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
         )
       )
       or
@@ -1816,7 +1878,7 @@ groups:
             (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
+          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1867,7 +1929,7 @@ groups:
             (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
           )
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
+          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -2007,7 +2069,7 @@ groups:
           # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
           unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
           # It does not begin beside an alert that its sidecar can't know of.
-          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
+          unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
         )
       )
       # A lost scrape is no repair. A 0 from a sidecar that can judge is one.

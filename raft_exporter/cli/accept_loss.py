@@ -36,8 +36,8 @@ def accept_loss(
 ) -> None:
     """Accept a loss of committed writes or of a data volume.
 
-    Without --volume, this ends the page RaftDataLost, and allows restarts again. So save the old data first:
-    see recovery-plan.
+    Without --volume, this ends the pages RaftDataLost and RaftServersEmpty, and allows restarts again. So
+    save the old data first: see recovery-plan.
     The command changes nothing in the cluster. It requires access to the sidecar's Unix socket, or
     RAFT_EXPORTER_TOKEN in the environment.
     """
@@ -52,10 +52,18 @@ def accept_loss(
             "The data directory stays where it is. If the old volume is unused, remove it from /etc/fstab, "
             "because a later mount would bring back its old data."
         )
+    elif answer.until is None and not answer.found:
+        show(
+            "This sidecar knows of no loss. If Prometheus pages for one, that page ends within two minutes.",
+            "A later loss still pages. Before planned work, use --announce.",
+        )
     elif answer.until is None:
         show("The loss is accepted. The sidecars take the leader's data as that of the cluster.")
     else:
-        show(f"A loss of data is announced. It does not page until {local_time(answer.until)}.")
+        show(
+            f"A loss of data is announced. It does not page until {local_time(answer.until)}.",
+            "If the sidecars will lose their databases too, first wait a minute for a scrape by Prometheus.",
+        )
     if not answer.stored:
         warn_not_stored(answer.store_error)
     lacking, end = answer.lacking, time.monotonic() + _EXCHANGE_SECONDS

@@ -116,7 +116,8 @@ def setup_pods(
     plan, files = ChartPlan(cluster=name, namespace=release.namespace, pod=""), {}
     if chart != _OTHER:
         values = _read_values(values_file)
-        plan = (consul_chart if chart == "consul" else vault_chart).add_sidecar(values, release)
+        add_sidecar = consul_chart.add_sidecar if chart == "consul" else vault_chart.add_sidecar
+        plan = add_sidecar(values, release)
         probe = write_probe_policy_text(chart) if plan.has_write_probe else ""
         files = {VALUES_FILE: values.dumped(), POLICY_FILE: policy_text(chart) + probe}
     files |= _secret(release.folder / SECRET_FILE, plan, is_replaced=new_secret)
@@ -170,7 +171,10 @@ def _steps(release: Release, plan: ChartPlan) -> Iterator[tuple[str, ...]]:
         return shlex.quote(str(release.folder / name))
 
     if plan.access:
-        yield "Give the sidecar access to the server, with an administrator's token:", *plan.access
+        yield (
+            "Unless the sidecar has access to the server, give it that with an administrator's token:",
+            *plan.access,
+        )
     resources = [name for name in (SECRET_FILE, MONITOR_FILE) if (release.folder / name).exists()]
     yield (
         f"Apply the files. Do not commit {SECRET_FILE} unencrypted:",

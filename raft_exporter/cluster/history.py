@@ -164,8 +164,13 @@ class History:
             applied=applied if now - applied_at < _RECENT else None,
             agrees=self._agrees(),
             is_current=self.loss.is_witnessed if self.loss else self._is_current(now),
-            acceptance=self._recent_acceptance(now),
+            acceptance=self.recent_acceptance(now),
         )
+
+    def recent_acceptance(self, now: float) -> Acceptance | None:
+        """Return the last acceptance with its age, for two hours."""
+        age = now - self._accepted_at
+        return replace(self.acceptance, age=age) if self.acceptance and age < ANNOUNCED_FOR else None
 
     def lacking_acceptance(self, peers: Collection[str]) -> list[str]:
         """Return those of the other members whose sidecars do not report this sidecar's acceptance."""
@@ -180,7 +185,7 @@ class History:
     def remember(self, wall: float, now: float, cluster: str = "") -> StoredHistory:
         """Return what is stored for the next start of the sidecar. ``cluster`` is the cluster's name."""
         loss = self.loss and replace(self.loss, at=now - self.loss.at)
-        acceptance = self._recent_acceptance(now)
+        acceptance = self.recent_acceptance(now)
         return StoredHistory(
             wall, self.identity.ids, self.mark.index, loss, acceptance, self._expects_short_log, cluster
         )
@@ -257,12 +262,8 @@ class History:
         return now - max(self.identity.agreed_at, self.mark.agreed_at) < _CURRENT
 
     def _is_announced(self, now: float) -> bool:
-        acceptance = self._recent_acceptance(now)
+        acceptance = self.recent_acceptance(now)
         return acceptance is not None and acceptance.announces
-
-    def _recent_acceptance(self, now: float) -> Acceptance | None:
-        age = now - self._accepted_at
-        return replace(self.acceptance, age=age) if self.acceptance and age < ANNOUNCED_FOR else None
 
     def _is_ours(self, identity: tuple[str, ...]) -> bool:
         return not identity or not self.identity.ids or is_same(identity, self.identity.ids)

@@ -212,6 +212,7 @@ pod:
     "Start any voter that is down.": Check that all pods are running.
     "Start the other sidecar if it has stopped. Otherwise, check the firewall": Check that the other sidecar is running, and check the network policies
     "On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token)": Put a new token into the sidecars' Secret
+    "set cluster.expected_voters on all hosts": set cluster.expected_voters in the sidecars' configuration
     "renew node.api.token_file on all hosts (raft-exporter setup --replace token)": put a new token into the sidecars' Secret
     "on all hosts (raft-exporter setup --replace tls)": in the sidecars' Secret
     "on {member}, and on each host with a copy (raft-exporter setup --replace tls)": in the sidecars' Secret

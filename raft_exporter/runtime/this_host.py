@@ -9,6 +9,8 @@ from typing import Final
 from urllib.parse import urlsplit
 
 _NAMESPACE_FILE: Final = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
+_HOSTNAME_FILE: Final = Path("/etc/hostname")
+"""The runtime writes this file once for each pod, and keeps it when a container restarts."""
 _DISCARD: Final = 9
 """An arbitrary UDP port for finding the route to an address. No packet is sent to it."""
 
@@ -73,6 +75,14 @@ def pod_namespace(file: Path = _NAMESPACE_FILE) -> str:
         return file.read_text(encoding="ascii").strip()
     except OSError, ValueError:
         return ""
+
+
+def pod_started_at() -> float | None:
+    """Return the Unix time at which the container runtime has created this pod. None if that is unknown."""
+    try:
+        return _HOSTNAME_FILE.stat().st_mtime
+    except OSError:
+        return None
 
 
 def booted_at() -> float:

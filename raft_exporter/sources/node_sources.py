@@ -34,6 +34,7 @@ from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.profile import Profile
+from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
@@ -246,6 +247,11 @@ class NodeSources:
         if self._api is not None and self._api.keeper.refusal:
             return f"The login of the sidecar fails: {self._api.keeper.refusal.rstrip('.')}."
         return "" if self._adapter is None else self._adapter.refused_token
+
+    @property
+    def login_failure(self) -> LoginFailure | None:
+        """Why the server refuses the login. None if it does not."""
+        return None if self._api is None else self._api.keeper.login_failure
 
     @property
     def token_ends_in(self) -> float | None:

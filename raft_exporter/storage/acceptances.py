@@ -1,9 +1,13 @@
 """Takes a person's acceptance of a loss of data or of a volume, and records an event for it."""
 
 from collections.abc import Callable
+from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.storage.event_recorder import EventRecorder
+
+_AGREES_FOR: Final = 90.0
+"""Seconds for which a reading of the identity counts. The sidecar reads it once a minute."""
 
 
 class AcceptanceService:
@@ -23,6 +27,15 @@ class AcceptanceService:
         """Accept the open loss, or announce one."""
         self._state.history.accept(self._wall(), author, reason, self._now(), announces=announces)
         self.update()
+
+    def may_miss_a_loss(self) -> bool:
+        """Return whether Prometheus may page for a loss from before this sidecar's record.
+
+        That is so if the sidecar has no record, or if the leader has the recorded identity. An acceptance
+        then hides no later loss. Without a leader, it would hide the next one.
+        """
+        history = self._state.history
+        return not history.had_data or self._now() - history.identity.agreed_at < _AGREES_FOR
 
     def accept_missing_volume(self, author: str, reason: str) -> bool:
         """Accept that this node's data stays where it is. Return False if no volume is missing.

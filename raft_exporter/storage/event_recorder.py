@@ -32,6 +32,9 @@ _MESSAGES: Final = {
     EntryKind.OVERRIDE_EXPIRED: "override expired",
 }
 
+_POD_START: Final = 180.0
+"""Seconds that a new pod can need to start its sidecar. The container restarts a sidecar only after that."""
+
 
 class EventRecorder:
     """Records events. ``store`` gets the new events, ``wall`` returns the Unix time."""
@@ -51,9 +54,11 @@ class EventRecorder:
         """Record an event of this node: it is isolated, or is no longer isolated."""
         self._record([self._entry(kind)])
 
-    def record_start(self, last_run: LastRun | None) -> None:
+    def record_start(self, last_run: LastRun | None, pod_started_at: float | None = None) -> None:
         """Record the start of the sidecar, with the end of its previous run. A stop has no event."""
-        self._record([self._entry(EntryKind.STARTED, last_run=last_run)])
+        last_seen = last_run.until if last_run else self._wall() - _POD_START
+        new_pod = pod_started_at is not None and pod_started_at > last_seen
+        self._record([self._entry(EntryKind.STARTED, last_run=last_run, new_pod=new_pod)])
 
     def record_states(self, transitions: Sequence[Transition], now: float) -> None:
         """Record state changes of members at the time ``now``."""

@@ -123,6 +123,8 @@ class Entry(Struct, frozen=True, omit_defaults=True):
     """For a problem that has ended: each alert that it got, oldest first."""
     last_run: LastRun | None = None
     """For the start of the sidecar: how its previous run ended, if the database has that."""
+    new_pod: bool = False
+    """For the start of the sidecar: whether it is the first one in its Kubernetes pod."""
 
 
 class EventLog:

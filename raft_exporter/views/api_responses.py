@@ -147,6 +147,8 @@ class LossAccepted(Struct, frozen=True):
     """The names of the other members whose sidecars do not report the acceptance yet."""
     stored: bool
     store_error: str = ""
+    found: bool = True
+    """Whether this sidecar had found a loss. Otherwise, only Prometheus can know of one."""
 
 
 class OverrideCleared(Struct, frozen=True, omit_defaults=True):

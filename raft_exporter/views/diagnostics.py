@@ -656,7 +656,7 @@ def _plain_port(around: DiagnosticsInput) -> Iterator[Check]:
     plain = [urlsplit(url).netloc for url in around.urls if url.startswith("http:")]
     if around.is_server_secured and not all(map(is_loopback, plain)):
         hint = (
-            "a NetworkPolicy should allow only Prometheus and the other sidecars (docs/kubernetes.md)"
+            "to add TLS and a password, run raft-exporter setup-pods (docs/kubernetes.md)"
             if around.is_in_pod
             else "to add TLS and a password, run raft-exporter setup --tls (docs/security.md)"
         )

@@ -117,15 +117,19 @@ def report(
         cells = (_row(local_time(at), *texts) for at, *texts in sorted(entries, key=itemgetter(0)))
         history = _table(("time", "event", "reported by"), cells)
     else:
-        rows = (*changes(moments), *conclusions, *_restarts(events, pauses))
+        rows = (*changes(moments), *conclusions, *_restarts(events, pauses, since))
         history = _table(("time", "event"), _short_timeline(rows))
     reported = outages(found, alerts)
+    starts = {
+        reporter: [each for each in own if each.kind is EntryKind.STARTED] for reporter, own in events.items()
+    }
     paragraphs = (
         "# Incident report",
         f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
-        _impact(reported, recent, hosts or {}, until, has_history=bool(writes)),
+        _impact(reported, recent, hosts or {}, until, starts, has_history=bool(writes)),
+        *_new_volumes(starts, since),
         *_other_problems(problems, reported[:_LONGEST], hosts or {}, until),
         *_what_to_do(checks),
         "## Timeline",
@@ -189,10 +193,14 @@ def _impact(
     problems: Sequence[Period],
     hosts: Mapping[str, HostFacts | None],
     until: float,
+    starts: Mapping[str, Sequence[Event]],
     *,
     has_history: bool,
 ) -> str:
-    """Return the duration, the cause and the pages of the longest outages, as a list."""
+    """Return the duration, the cause and the pages of the longest outages, as a list.
+
+    ``starts`` has the starts of each sidecar.
+    """
     lines = []
     for outage in found[:_LONGEST]:
         start, end = outage.span
@@ -204,7 +212,7 @@ def _impact(
         lines += [
             f"  - Due to page after {duration(max(page.at - start, 0.0))}: {page.check.alert}."
             for page in outage.pages
-        ] or ["  - No alert about it was due to page."]
+        ] or [f"  - {_without_page(starts, start, end)}"]
     if rest := found[_LONGEST:]:
         seconds = sum(each.seconds for each in rest)
         lines.append(f"- The other interruptions took up to {duration(seconds)}. The timeline lists them.")
@@ -214,6 +222,27 @@ def _impact(
             f"- {when}, a leader had a working majority. The sidecars can miss a pause of a few seconds."
         )
     return "\n".join(lines) or "The sidecars have no evidence about the writes."
+
+
+def _without_page(starts: Mapping[str, Sequence[Event]], start: float, end: float) -> str:
+    """Return the sentence for an outage without a recorded page. Prometheus can page without a sidecar."""
+    if all(any(start - MAX_GAP <= each.at <= end + SAME for each in own) for own in starts.values()):
+        return "No sidecar ran during all of it, so this report can't tell whether it paged."
+    return "No alert about it was due to page."
+
+
+def _new_volumes(starts: Mapping[str, Sequence[Event]], since: float) -> Iterator[str]:
+    """Yield a paragraph about the new pods whose sidecars have no earlier event."""
+    first = {name: each.at for name, own in starts.items() for each in own if each.new_pod and each.id == 1}
+    if new := {name: at for name, at in first.items() if at >= since}:
+        subject = "The pod {} is" if len(new) == 1 else "The pods {} are"
+        yield (
+            f"{subject.format(escaped(listed(sorted(new))))} new, with no record from before "
+            f"{local_time(min(new.values()))}. Unless the sidecar was just added, or has no database, "
+            f"{'its volume is' if len(new) == 1 else 'their volumes are'} new too."
+        )
+    if new and new.keys() == starts.keys():
+        yield "So this report can lack the start of an outage, and a loss of data."
 
 
 def _other_problems(
@@ -386,13 +415,20 @@ def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
             yield end, in_timeline(True) if is_blocked else "a sidecar sees a working leader again"
 
 
-def _restarts(events: Mapping[str, Sequence[Event]], pauses: Sequence[Span]) -> Iterator[tuple[float, str]]:
-    """Yield the restarts of sidecars during or just after an outage. They show when a host has returned."""
+def _restarts(
+    events: Mapping[str, Sequence[Event]], pauses: Sequence[Span], since: float
+) -> Iterator[tuple[float, str]]:
+    """Yield each new pod, and the restarts of sidecars during or just after an outage.
+
+    They show when a host has returned.
+    """
     for reporter, own in events.items():
+        yield from (
+            (each.at, f"the pod {reporter} is new") for each in own if each.new_pod and each.at >= since
+        )
         for event in own[1:]:
-            if event.kind is EntryKind.STARTED and (
-                pause_at(pauses, event.at) or pause_at(pauses, event.at - SAME)
-            ):
+            is_restart = event.kind is EntryKind.STARTED and not event.new_pod
+            if is_restart and (pause_at(pauses, event.at) or pause_at(pauses, event.at - SAME)):
                 yield event.at, f"the sidecar on {reporter} started"
 
 

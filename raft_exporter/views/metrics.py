@@ -239,6 +239,23 @@ SHARE: Final = Metric(
     "1 divided by the number of members, or 0 if this node is not one or does not know them. Removed members "
     "count until they are replaced. If the sum of a cluster is above 1, it has too many sidecars.",
 )
+IDENTITY: Final = Metric(
+    "raft_cluster_identity",
+    _G,
+    "1 for each of the newest ids by which this sidecar knows the cluster's data. Prometheus remembers them, "
+    "in case all sidecars lose their memory together with the data.",
+    ("raft_id",),
+)
+EMPTY: Final = Metric(
+    "raft_cluster_empty",
+    _G,
+    "Exists while the server has no data, and this sidecar has never known it with any.",
+)
+ACCEPTANCE: Final = Metric(
+    "raft_cluster_acceptance",
+    _G,
+    "Exists for two hours after accept-loss. With --announce, the Unix time at which these end. Otherwise 0.",
+)
 ALONE: Final = Metric(
     "raft_cluster_alone",
     _G,

@@ -9,12 +9,13 @@ from functools import lru_cache
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.history import ANNOUNCED_FOR
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.alerts.weight import OUTVOTED
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
-from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
+from raft_exporter.health.checks.check import HealthCheck, Severity, Subject, is_never_initialized
 from raft_exporter.health.checks.members import PEER_FLAPPING, PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
@@ -26,6 +27,8 @@ _MAY_SILENCE_SIDECAR: Final = {PEER_OFFLINE, PEER_STALLED, PEER_FLAPPING, REPLIC
 """The checks about a member whose fault can also stop its sidecar, as when the whole host is down."""
 _WATCHED, _MUTED, _AWAY = 1, 0, -1
 """The values of ``raft_cluster_peer``."""
+_EXPORTED_IDS: Final = 4
+"""Nomad gets a new key each month. One id in common is enough to recognize the data."""
 
 
 class VerdictMetrics:
@@ -81,7 +84,17 @@ class VerdictMetrics:
         repair = self._health.repairs.recent(now)
         yield metrics.REPAIR, [((), int(repair))] if repair else []
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
+        yield from self._data(now)
         yield metrics.ALONE, self._alone(now)
+
+    def _data(self, now: float) -> Iterator[Family]:
+        """Yield what Prometheus needs to notice a loss of the data that no sidecar remembers."""
+        state, history = self._state, self._state.history
+        yield metrics.IDENTITY, [((short(each),), 1) for each in history.identity.ids[:_EXPORTED_IDS]]
+        yield metrics.EMPTY, [((), 1)] if is_never_initialized(state, self._health.sidecar, now) else []
+        acceptance = history.recent_acceptance(now)
+        until = acceptance.set_at + ANNOUNCED_FOR if acceptance and acceptance.announces else 0
+        yield metrics.ACCEPTANCE, [((), round(until))] if acceptance else []
 
     def _away(self, now: float) -> Iterator[str]:
         """Yield the members whose silent sidecar needs no ticket of its own, because their server is away.

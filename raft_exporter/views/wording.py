@@ -53,6 +53,8 @@ def sentence(entry: Entry) -> str:
     name = entry.name or entry.peer
     if not entry.kind.is_known:
         return ": ".join(filter(None, (name, entry.kind.replace("_", " "), entry.summary)))
+    if entry.new_pod:
+        return "this sidecar started in a new pod"
     if entry.override is not None:
         return _override_event(entry.kind, entry.override, entry.name or entry.override.peer)
     if entry.kind is EntryKind.CHECK_CLEARED:

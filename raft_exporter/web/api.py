@@ -315,9 +315,8 @@ class Handlers:
         author, reason = _text("author", wanted.author), wanted.reason and _text("reason", wanted.reason)
         if wanted.volume:
             return await self._accept_missing_volume(author, reason, announce=wanted.announce)
-        if not wanted.announce and all(
-            each.check != DATA_LOST.name for each in self._parts.view().health.checks
-        ):
+        is_found = any(each.check == DATA_LOST.name for each in self._parts.view().health.checks)
+        if not (wanted.announce or is_found or self._parts.acceptances.may_miss_a_loss()):
             raise web.HTTPConflict(
                 reason="this sidecar knows of no loss of data; before planned work, announce it "
                 "(--announce). For a missing volume, use --volume"
@@ -325,7 +324,8 @@ class Handlers:
         self._parts.acceptances.accept(author, reason, announces=wanted.announce)
         self._parts.decided(Accepted(author, reason, wanted.announce))
         until = self._parts.wall() + ANNOUNCED_FOR if wanted.announce else None
-        return _json(LossAccepted(until, tuple(self._parts.acceptances.lacking()), *await self._save()))
+        lacking = tuple(self._parts.acceptances.lacking())
+        return _json(LossAccepted(until, lacking, *await self._save(), found=is_found))
 
     async def _accept_missing_volume(self, author: str, reason: str, *, announce: bool) -> web.Response:
         if announce:

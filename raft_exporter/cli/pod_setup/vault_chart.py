@@ -57,7 +57,7 @@ def add_sidecar(values: Values, release: Release) -> ChartPlan:
     if sidecar.is_new:
         sidecar.mount_folder("home", f"/run/{NAME}")
         _add_telemetry(values, config, sidecar, plan)
-    if sidecar.is_new or release.write_probe:
+    if sidecar.is_new or sidecar.has_flag("node-role"):
         plan.access += _role(values, release, plan, name)
     _connect(values, config, release, sidecar, plan)
     if release.chart == "vault":

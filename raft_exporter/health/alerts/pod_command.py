@@ -33,7 +33,7 @@ _POD_MAY_BE_GONE: Final = {
     cause.name
     for cause in (
         *(causes.HOST_SILENT, causes.NO_POD, causes.UNRESOLVED, causes.REPLACED),
-        *(causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
+        *(causes.SCALED_DOWN, causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
     )
 }
 """The causes that can mean that the member's pod is not running.

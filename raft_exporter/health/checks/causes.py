@@ -5,12 +5,14 @@ report carries only the name of a cause, and each sidecar makes the texts from t
 """
 
 from collections.abc import Collection
+from itertools import takewhile
 from typing import Final
 
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
@@ -131,6 +133,13 @@ NO_POD: Final = Cause(
 
 There, a name resolves only while its pod runs. If other names resolve, the DNS itself works.
 """
+SCALED_DOWN: Final = Cause(
+    "scaled_down",
+    "If you have scaled down, remove {member} from Raft: for {one}, {remove_peer}. Otherwise, find out why "
+    "Kubernetes does not run {it}.",
+    "{member} {is} probably not running, and still {has} a vote.",
+)
+"""The cause for the pods with the highest numbers. A StatefulSet deletes those when it shrinks."""
 OF_API_CERTIFICATE: Final = {
     sign: Cause(
         f"api_{sign}",
@@ -220,7 +229,7 @@ OBSERVED: Final = (*BY_SIGN.values(), *OF_API_CERTIFICATE.values(), NO_POD)
 
 OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
-    *(MAY_LEAD, FIREWALL, REPLACED, STOPPED_AFTER_STALL, STARTING, API_CLOSED, *OBSERVED),
+    *(MAY_LEAD, FIREWALL, REPLACED, SCALED_DOWN, STOPPED_AFTER_STALL, STARTING, API_CLOSED, *OBSERVED),
 )
 """The causes of a member that is offline. :func:`why_offline` returns all except ``STARTING``."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
@@ -316,7 +325,19 @@ def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
         return OTHER_CLUSTER if stranger is not None and stranger.in_other_cluster else STRANGER
     cause = observed(inputs, peer) or _by_probe(inputs, peer)
     may_be_gone = cause in {None, REFUSED, STOPPED_AFTER_STALL, HOST_SILENT, UNRESOLVED, NO_POD}
-    return REPLACED if may_be_gone and _is_replaced(inputs, peer) else cause
+    if may_be_gone and _is_replaced(inputs, peer):
+        return REPLACED
+    return SCALED_DOWN if cause is NO_POD and peer in _after_last_pod(inputs) else cause
+
+
+def _after_last_pod(inputs: CheckInput) -> list[str]:
+    """Return the voters without a pod that follow the last one with a pod, if the others can remove them."""
+    # db-10 follows db-9.
+    hosts = {member.server.id: host_of(member.server.address) for member in inputs.state.members.voters}
+    ordered = sorted(hosts, key=lambda peer: (len(hosts[peer]), hosts[peer]), reverse=True)
+    last = [*takewhile(lambda peer: (peer, Sign.UNRESOLVED) in inputs.signs, ordered)]
+    has_quorum = inputs.quorum is not None and not inputs.quorum.lost
+    return last if has_quorum and len(hosts) - len(last) >= FAULT_TOLERANT else []
 
 
 def _is_replaced(inputs: CheckInput, peer: str) -> bool:

@@ -78,6 +78,15 @@ class Restart(Enum):
     """Only the voters that are missing, and the member that the problem is about, may be restarted."""
 
 
+def is_never_initialized(state: ClusterState, sidecar: SidecarStatus, now: float) -> bool:
+    """Return whether the server says that it is new, and this sidecar has never known it as a member."""
+    if state.had_data or len(state.members.remembered) > 1:
+        return False
+    status = state.recent_status(now)
+    has_empty_log = status is not None and status.log_index == 0 and not state.knows_members
+    return has_empty_log or state.node.opinion.has_no_members or sidecar.has_not_joined
+
+
 @dataclass(frozen=True)
 class CheckInput:
     """The input of one evaluation of all checks, at the time ``now``."""
@@ -155,11 +164,7 @@ class CheckInput:
     @property
     def is_never_initialized(self) -> bool:
         """Whether the server says that it is new, and this sidecar has never known it as a member."""
-        state = self.state
-        if state.had_data or len(state.members.remembered) > 1:
-            return False
-        has_empty_log = self.status is not None and self.status.log_index == 0 and not state.knows_members
-        return has_empty_log or state.node.opinion.has_no_members or self.sidecar.has_not_joined
+        return is_never_initialized(self.state, self.sidecar, self.now)
 
     def is_refuted(self, peer: str) -> bool:
         """Return whether a voter takes part in the cluster, although it is ``offline`` or ``stalled`` here.

@@ -32,7 +32,7 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
 from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.inputs.durations import expiry
-from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE, SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE, LoginFailure, SidecarStatus
 from raft_exporter.health.inputs.signs import NO_INIT, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.voters.standing import Absence, Standing
@@ -517,6 +517,23 @@ REFUSED_BY_ALL: Final = Cause(
     "refused_by_all", f"Check {WHETHER_RESTORED}", "All servers reject the sidecars' token."
 )
 
+_IF_IT_WORKED: Final = (
+    "If the login has worked before, check whether the cluster was restored or initialized again."
+)
+OF_LOGIN: Final[dict[LoginFailure | None, Cause]] = {
+    LoginFailure.NO_ROLE: Cause(
+        "no_role",
+        f"Create the role and its policy: raft-exporter setup-pods prints the commands. {_IF_IT_WORKED}",
+        "The sidecars' login role does not exist.",
+    ),
+    LoginFailure.REFUSED: Cause(
+        "login_refused",
+        "Check that the auth method and the sidecars' role exist, and that the role allows their service "
+        f"account. {_IF_IT_WORKED}",
+        "The sidecar on {member} can't log in.",
+    ),
+}
+
 
 def all_refuse_token(inputs: CheckInput) -> bool:
     """Return whether the cluster has several voters, and each one that runs rejects its sidecar's token.
@@ -530,7 +547,9 @@ def all_refuse_token(inputs: CheckInput) -> bool:
 def _token_refused(inputs: CheckInput) -> Iterator[Finding]:
     if not inputs.sidecar.refused_token or _may_lack_tokens(inputs):
         return
-    if all_refuse_token(inputs):
+    if cause := OF_LOGIN.get(inputs.sidecar.login_failure):
+        yield Finding(cause=cause, detail=inputs.sidecar.refused_token)
+    elif all_refuse_token(inputs):
         yield Finding(cause=REFUSED_BY_ALL, detail=f"{inputs.sidecar.refused_token}{_token_file(inputs)}")
     else:
         cluster = "" if inputs.state.knows_members else inputs.state.node.opinion.cluster_id
@@ -549,7 +568,7 @@ TOKEN_REFUSED: Final = HealthCheck(
     step="On {member}, write a new token to node.api.token_file (raft-exporter setup --replace token), or "
     "fix node.api.login.",
     condition=_token_refused,
-    causes=(REFUSED_BY_ALL,),
+    causes=(REFUSED_BY_ALL, *OF_LOGIN.values()),
     subject=Subject.NODE,
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     meaning=CheckMeaning(caused_by_restart=True),

@@ -111,6 +111,8 @@ _MAY_BE_GONE: Final = {
     *(causes.UNLISTED, causes.API_CLOSED),
 }
 """The causes that can mean that a voter never returns. Their advice ends with ``LAST_RESORT``."""
+_TO_REMOVE: Final = causes.REPLACED, causes.SCALED_DOWN
+"""The causes whose advice is to remove a member, which needs a quorum."""
 LAST_RESORT: Final = f"{causes.KEEP_DATA} As a last resort, run raft-exporter recovery-plan."
 """The last sentences of the advice for a lost quorum: what to do if the voters can't return.
 
@@ -119,7 +121,7 @@ A notification is sent only once, so it must have this advice from the start.
 WITHOUT_QUORUM: Final[dict[Cause | None, Cause]] = {
     cause: _for_quorum(_INSTEAD.get(cause, cause), LAST_RESORT if cause in _MAY_BE_GONE else causes.KEEP_DATA)
     for cause in causes.LOST
-    if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, causes.REPLACED}
+    if cause not in {causes.STRANGER, causes.OTHER_CLUSTER, causes.NOT_FOLLOWING, *_TO_REMOVE}
 }
 """For each cause of a missing voter, its variant with the advice that fits ``quorum_lost``."""
 SHORT_STEPS: Final[dict[Cause | None, str]] = {
@@ -134,7 +136,7 @@ SHORT_STEPS: Final[dict[Cause | None, str]] = {
 }
 """Short advice for each cause, to be joined into one text if the lost voters have different causes."""
 _UNTIL: Final = {
-    causes.REPLACED: "Do not restart {others} until that is done.",
+    **dict.fromkeys(_TO_REMOVE, "Do not restart {others} until that is done."),
     causes.REMOVED: "Do not restart {others}.",
     causes.SNAPSHOT_LOOP: "Do not restart {others} during the transfers.",
 } | dict.fromkeys(

@@ -8,6 +8,8 @@ from collections.abc import Iterator
 from itertools import chain, islice
 from typing import Final
 
+from msgspec.structs import replace
+
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.states import DOWN
 from raft_exporter.health.checks import causes
@@ -30,6 +32,7 @@ from raft_exporter.health.checks.leader import (
     with_sign,
 )
 from raft_exporter.health.checks.node import (
+    OF_LOGIN,
     REFUSED_BY_ALL,
     WHETHER_RESTORED,
     all_refuse_token,
@@ -66,6 +69,9 @@ _REFUSED_BY_ALL: Final = Cause(
     f"Try a write. Next, check {WHETHER_RESTORED}",
     "All servers reject the sidecars' token, so no sidecar can check them.",
 )
+_OF_LOGIN: Final = {
+    failure: replace(cause, step=f"Try a write. {cause.step}") for failure, cause in OF_LOGIN.items()
+}
 _CERTIFICATE_EXPIRED: Final = Cause(
     "sidecar_certificate_expired",
     "Try a write. Then renew that certificate on all hosts (raft-exporter setup --replace tls).",
@@ -98,7 +104,14 @@ LEADER_UNWATCHED: Final = Cause(
     "there, and run raft-exporter doctor. Do not restart a server without knowing the cause.",
     "The leader's sidecar is silent, and no commit was seen for a minute.",
 )
-SEE_LEADER: Final = (LEADER_UNWATCHED, _TOKEN_REFUSED, _REFUSED_BY_ALL, OWN_PROBE_FAILS, NO_COMMIT_SEEN)
+SEE_LEADER: Final = (
+    LEADER_UNWATCHED,
+    _TOKEN_REFUSED,
+    _REFUSED_BY_ALL,
+    OWN_PROBE_FAILS,
+    NO_COMMIT_SEEN,
+    *_OF_LOGIN.values(),
+)
 """The causes that can occur while the sidecar sees a leader."""
 
 
@@ -214,7 +227,7 @@ def why_blind(inputs: CheckInput) -> Finding:
         return Finding(cause=_UNTRUSTED)
     if sidecar.refused_token:
         cause = _REFUSED_BY_ALL if all_refuse_token(inputs) else _TOKEN_REFUSED
-        return Finding(cause=cause, detail=sidecar.refused_token)
+        return Finding(cause=_OF_LOGIN.get(sidecar.login_failure, cause), detail=sidecar.refused_token)
     return Finding(detail=f"The server's API fails: {sidecar.node_error}." if sidecar.node_error else "")
 
 
@@ -251,7 +264,7 @@ WRITES_UNKNOWN: Final = HealthCheck(
     causes=(
         causes.EMPTIED_WITHOUT_LEADER,
         *(ALL_SEALED, _TOKEN_REFUSED, _CERTIFICATE_EXPIRED, _UNTRUSTED, OWN_PROBE_FAILS, MOST_EXPIRED),
-        *(_REFUSED_BY_ALL, NO_COMMIT_SEEN, LEADER_UNWATCHED, *_REJECTED_CERTIFICATES),
+        *(_REFUSED_BY_ALL, NO_COMMIT_SEEN, LEADER_UNWATCHED, *_REJECTED_CERTIFICATES, *_OF_LOGIN.values()),
     ),
     meaning=CheckMeaning(doubts_writes=True),
     delivery=CheckDelivery(omits_writes_sentence=True),

@@ -4,6 +4,7 @@
 """
 
 from collections.abc import Mapping
+from enum import StrEnum, auto
 from typing import Final
 
 from msgspec import Struct
@@ -26,6 +27,13 @@ FULL_BELOW: Final = 2**20
 
 CLOCK_DIFFERENCE: Final = 10.0
 """Seconds by which the clocks of two hosts must differ to be out of sync."""
+
+
+class LoginFailure(StrEnum):
+    """Why a server refuses the sidecar's login."""
+
+    NO_ROLE = auto()
+    REFUSED = auto()
 
 
 class SidecarStatus(Struct, frozen=True):
@@ -55,6 +63,7 @@ class SidecarStatus(Struct, frozen=True):
     """Why the API of the node does not report its state, or an empty text."""
     refused_token: str = ""
     """A sentence that says that the server rejects the sidecar's token or login. Empty if it does not."""
+    login_failure: LoginFailure | None = None
     token_file: str = ""
     token_ends_in: float | None = None
     """Seconds until the sidecar's token expires, if that is soon and the token can't be renewed."""

@@ -2,6 +2,7 @@
 
 import asyncio
 import logging
+import re
 from collections.abc import Awaitable, Callable
 from http import HTTPStatus
 from typing import Final
@@ -12,6 +13,7 @@ from msgspec.json import Decoder
 
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import LoginConfig
+from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret, secret_lines
@@ -43,6 +45,8 @@ _SHARE: Final = 0.1
 """
 _MAX_ERROR: Final = 300
 _DR_SECONDARY: Final = b"path disabled in replication DR secondary mode"
+_NO_ROLE: Final = re.compile(r'invalid role name|role "[^"]*" could not be found')
+"""Matches the errors of the auth methods kubernetes and jwt."""
 _REFUSED: Final = frozenset({400, 401, 403, 404})
 """The statuses of a login with a wrong role, account or mount. A sealed or busy server sends other ones."""
 
@@ -108,6 +112,13 @@ class TokenKeeper:
         if self.refusal:
             return f"{self.refusal}; check node.api.login, and the role {self._login.role} at the server"
         return self._error if self._login.role else ""
+
+    @property
+    def login_failure(self) -> LoginFailure | None:
+        """Why the server refuses the login. None if it does not."""
+        if not self.refusal:
+            return None
+        return LoginFailure.NO_ROLE if _NO_ROLE.search(self.refusal) else LoginFailure.REFUSED
 
     @property
     def ends_in(self) -> float | None:
