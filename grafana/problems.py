@@ -21,6 +21,7 @@ OF_PROMETHEUS: Final = (
     "RaftNoReporters",
     "RaftOverrideTooOld",
     "RaftQuorumUnknown",
+    "RaftServersEmpty",
     "RaftSplitBrain",
     "RaftStaleLeader",
     "RaftTooManyReporters",

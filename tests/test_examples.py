@@ -12,6 +12,7 @@ from raft_exporter import config
 from raft_exporter.cli import main
 from raft_exporter.cli.flags import with_flags
 from raft_exporter.config import Config
+from raft_exporter.config.secret_dir import POD_SECRET_DIR
 from raft_exporter.sources.node_api import registry
 
 ROOT = Path(__file__).parents[1]
@@ -59,24 +60,14 @@ def test_nodes_send_telemetry_to_the_address_of_the_sidecar():
         assert listen.removeprefix("udp:") in path.read_text(), path
 
 
-SIDECARS = files("values*.yaml") + files("sidecar.yaml")
-
-
-@pytest.mark.parametrize("path", SIDECARS, ids=ids(SIDECARS))
-def test_a_helm_chart_gets_a_sidecar_with_valid_flags(path):
-    values = yaml.safe_load(path.read_text())
-    found = values.get("server", {}).get("extraContainers") or (
-        values.get("spec", {}).get("template", {}).get("spec", {}).get("containers")
-    )
-    if path.parent.name == "rqlite" and path.name == "values.yaml":
-        assert found is None, "sidecar.yaml adds it"
-        return
-    (container,) = found
+@pytest.mark.parametrize("path", files("sidecar*.yaml"), ids=ids(files("sidecar*.yaml")))
+def test_a_patch_gives_the_sidecar_valid_flags_and_a_protected_port(path):
+    (container,) = yaml.safe_load(path.read_text())["spec"]["template"]["spec"]["containers"]
     command, *flags = container["args"]
     assert command == "run"
     with main.commands["run"].make_context("run", list(flags)) as context:
         assert with_flags(Config(), context.params).web.listen is None
-    assert {"name": "raft-exporter", "containerPort": 19641} in container["ports"]
+        assert context.params["secret_dir"] == POD_SECRET_DIR
 
 
 @pytest.mark.lab

@@ -29,6 +29,8 @@ _ON_ALL_SYSTEMS: Final = {
     "raft_up",
     "raft_cluster_alone",
     "raft_cluster_repair",
+    "raft_cluster_empty",
+    "raft_cluster_acceptance",
     "raft_cluster_effect",
     "raft_node_info",
     "raft_node_role",

@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
@@ -129,7 +130,7 @@ def setup_pods(
 
 def _read_values(path: Path) -> Values:
     is_input = str(path) == "-"
-    if is_input and click.get_text_stream("stdin").isatty():
+    if is_input and sys.stdin.isatty():
         raise click.UsageError("expected the values: use --values, or a pipe from helm get values")
     return Values.parse(read_text(path), "the values" if is_input else str(path))
 
@@ -165,24 +166,31 @@ def _write(folder: Path, files: dict[str, str]) -> list[str]:
 
 
 def _steps(release: Release, plan: ChartPlan) -> Iterator[tuple[str, ...]]:
-    """Yield the text of each remaining step, and its commands."""
+    """Yield the text of each remaining step, and its commands.
+
+    Prometheus must scrape a converted sidecar at once. New ones wait until all run, so they open no ticket.
+    """
 
     def file(name: str) -> str:
         return shlex.quote(str(release.folder / name))
 
+    scrape = "Let Prometheus scrape the sidecars:", f"kubectl apply --filename {file(MONITOR_FILE)}"
     if plan.access:
         yield (
-            "Unless the sidecar has access to the server, give it that with an administrator's token:",
+            "Give the sidecar access to the server, unless it has that. Use an administrator's token:",
             *plan.access,
         )
-    resources = [name for name in (SECRET_FILE, MONITOR_FILE) if (release.folder / name).exists()]
-    yield (
-        f"Apply the files. Do not commit {SECRET_FILE} unencrypted:",
-        f"kubectl apply {' '.join(f'--filename {file(name)}' for name in resources)}",
-    )
+    if (release.folder / SECRET_FILE).exists():
+        yield (
+            "Apply the Secret. Do not commit it unencrypted:",
+            f"kubectl apply --filename {file(SECRET_FILE)}",
+        )
     if release.chart == _OTHER:
+        yield scrape
         yield (f"Give the pods the Secret {plan.secret}, and the label raft-cluster: {plan.cluster}.",)
         return
+    if plan.had_sidecar:
+        yield scrape
     effect = "This replaces the pods" if plan.replaces_pods else "This restarts no pod"
     yield (
         f"Upgrade the release, with the chart's version from helm list. {effect}:",
@@ -191,8 +199,7 @@ def _steps(release: Release, plan: ChartPlan) -> Iterator[tuple[str, ...]]:
     )
     if not plan.replaces_pods:
         yield ("Replace the pods one at a time, and the active server last: see docs/kubernetes.md.",)
-    yield (
-        "Check the sidecar:",
-        f"kubectl exec {shlex.quote(plan.pod)} --namespace {shlex.quote(plan.namespace)} -c {NAME} -- "
-        "raft-exporter doctor",
-    )
+    if not plan.had_sidecar:
+        yield scrape
+    pod = f"{shlex.quote(plan.pod)} --namespace {shlex.quote(plan.namespace)}"
+    yield "Check the sidecar:", f"kubectl exec {pod} -c {NAME} -- raft-exporter doctor"

@@ -6,6 +6,8 @@ from typing import Final
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.storage.event_recorder import EventRecorder
 
+_NEW_FOR: Final = 3 * 86400.0
+"""Seconds after its first event for which a sidecar counts as new. That covers a weekend."""
 _AGREES_FOR: Final = 90.0
 """Seconds for which a reading of the identity counts. The sidecar reads it once a minute."""
 
@@ -31,11 +33,12 @@ class AcceptanceService:
     def may_miss_a_loss(self) -> bool:
         """Return whether Prometheus may page for a loss from before this sidecar's record.
 
-        That is so if the sidecar has no record, or if the leader has the recorded identity. An acceptance
-        then hides no later loss. Without a leader, it would hide the next one.
+        That needs a new sidecar. It must have no record yet, or a leader with the recorded identity. Without
+        that leader, the acceptance would hide the next loss.
         """
-        history = self._state.history
-        return not history.had_data or self._now() - history.identity.agreed_at < _AGREES_FOR
+        history, first = self._state.history, self._events.log.after(0, 1, before=2)
+        is_new = bool(first) and self._wall() - first[0].at < _NEW_FOR
+        return is_new and (not history.had_data or self._now() - history.identity.agreed_at < _AGREES_FOR)
 
     def accept_missing_volume(self, author: str, reason: str) -> bool:
         """Accept that this node's data stays where it is. Return False if no volume is missing.

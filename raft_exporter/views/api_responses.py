@@ -148,7 +148,7 @@ class LossAccepted(Struct, frozen=True):
     stored: bool
     store_error: str = ""
     found: bool = True
-    """Whether this sidecar had found a loss. Otherwise, only Prometheus can know of one."""
+    """Whether the loss is announced, or was found here. Otherwise, only Prometheus can know of it."""
 
 
 class OverrideCleared(Struct, frozen=True, omit_defaults=True):

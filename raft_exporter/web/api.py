@@ -315,8 +315,10 @@ class Handlers:
         author, reason = _text("author", wanted.author), wanted.reason and _text("reason", wanted.reason)
         if wanted.volume:
             return await self._accept_missing_volume(author, reason, announce=wanted.announce)
-        is_found = any(each.check == DATA_LOST.name for each in self._parts.view().health.checks)
-        if not (wanted.announce or is_found or self._parts.acceptances.may_miss_a_loss()):
+        is_known = wanted.announce or any(
+            each.check == DATA_LOST.name for each in self._parts.view().health.checks
+        )
+        if not (is_known or self._parts.acceptances.may_miss_a_loss()):
             raise web.HTTPConflict(
                 reason="this sidecar knows of no loss of data; before planned work, announce it "
                 "(--announce). For a missing volume, use --volume"
@@ -325,7 +327,7 @@ class Handlers:
         self._parts.decided(Accepted(author, reason, wanted.announce))
         until = self._parts.wall() + ANNOUNCED_FOR if wanted.announce else None
         lacking = tuple(self._parts.acceptances.lacking())
-        return _json(LossAccepted(until, lacking, *await self._save(), found=is_found))
+        return _json(LossAccepted(until, lacking, *await self._save(), found=is_known))
 
     async def _accept_missing_volume(self, author: str, reason: str, *, announce: bool) -> web.Response:
         if announce:

@@ -1,18 +1,22 @@
 """The command ``accept-loss``."""
 
+import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.volume import DataPlace
+from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.times import local_time
 from tests.cli.commands import failure, printed, run
 from tests.cli.conftest import AT
 from tests.web.fake_sidecar import offline_check
 
+WAIT = "If the sidecars will lose their databases too, first wait a minute for a scrape by Prometheus."
+
 
 def test_an_announcement_says_when_it_ends_and_enters_the_event_log(sidecar):
     sidecar.stored = True
     result = printed("accept-loss", "--announce", "--reason", "rebuild", "--author", "ann")
-    assert result == f"A loss of data is announced. It does not page until {local_time(AT + 7200)}.\n"
+    assert result == f"A loss of data is announced. It does not page until {local_time(AT + 7200)}.\n{WAIT}\n"
     assert printed("events").endswith("ann announced a loss of data: rebuild\n")
 
 
@@ -26,6 +30,21 @@ def test_an_open_loss_is_accepted(sidecar):
 def test_without_a_loss_nothing_is_accepted_in_advance_by_mistake(sidecar):
     assert "announce it (--announce)" in failure("accept-loss")
     assert not sidecar.event_log.after(0, 1)
+
+
+@pytest.mark.parametrize(
+    ("days", "agreed_at", "is_accepted"),
+    [(1, None, True), (1, -30, True), (1, -200, False), (4, -30, False)],
+    ids=["empty server", "new data", "no leader", "old sidecar"],
+)
+def test_a_new_sidecar_accepts_a_loss_that_only_prometheus_can_know_of(sidecar, days, agreed_at, is_accepted):
+    sidecar.event_log.add(Entry(0, AT - days * 86400, EntryKind.STARTED))
+    history = sidecar._state.history
+    if agreed_at:
+        history.identity.ids, history.identity.agreed_at = ("new",), agreed_at
+    result = run("accept-loss", "--author", "ann")
+    assert (result.exit_code == 0, history.acceptance is not None) == (is_accepted, is_accepted)
+    assert ("A later loss still pages" in result.stdout) is is_accepted
 
 
 def test_it_needs_the_access_for_changes(sidecar):

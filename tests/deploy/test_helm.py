@@ -106,7 +106,7 @@ def service(tmp_path):
 
 def sidecar_pod(helm: str, service: Path, *, native: bool = False, **values: object) -> Resource:
     off = {part: {"enabled": False} for part in PARTS}
-    sidecar = {"image": f"registry.example.org/raft-exporter:{__version__}"} | values
+    sidecar = {"image": f"registry.example.org/raft-exporter:{__version__}", "openPort": True} | values
     given: Values = {"native": native, "sidecar": sidecar}
     return of_kind(rendered(helm, given | {"raft-exporter": off}, service), "Pod")
 
@@ -228,20 +228,30 @@ def test_the_default_configuration_needs_no_files(helm):
     assert config.parse(text, "the chart") == config.Config()
 
 
-@pytest.mark.lab
-def test_the_suggested_configuration_has_the_paths_of_the_secret(helm, service):
+def test_the_suggested_configuration_is_valid():
     lines = re.findall(r"^  #   (.*)$", (CHART / "values.yaml").read_text(), re.MULTILINE)
-    suggested = config.parse("\n".join(lines), "values.yaml")
-    keys = re.findall(r"--from-literal=([a-z-]+)=", (CHART / "README.md").read_text())
-    pod = sidecar_pod(helm, service, config="orders", secret="orders")
-    mounts = pod["spec"]["containers"][1]["volumeMounts"]
-    (folder,) = (mount["mountPath"] for mount in mounts if mount["name"] == "raft-exporter-secrets")
-    assert [suggested.web.token_file, suggested.reports.token_file] == [f"{folder}/{key}" for key in keys]
+    assert config.parse("\n".join(lines), "values.yaml").node.api.write_probe
+
+
+@pytest.mark.lab
+@pytest.mark.parametrize("choice", [{}, {"openPort": "false"}, {"openPort": True, "portSecret": "orders"}])
+def test_the_template_needs_either_the_secret_or_the_wish_for_an_open_port(helm, service, choice):
+    with pytest.raises(HelmError, match="expected either portSecret"):
+        sidecar_pod(helm, service, config="orders", secret="orders", **{"openPort": False} | choice)
+
+
+@pytest.mark.lab
+def test_an_open_port_keeps_its_name_and_the_secret_with_the_tokens(helm, service):
+    _, sidecar = sidecar_pod(helm, service, config="orders", secret="orders")["spec"]["containers"]
+    assert sidecar["ports"] == [{"name": "raft-exporter", "containerPort": 19641}]
+    assert "/etc/raft-exporter/secrets" in [mount["mountPath"] for mount in sidecar["volumeMounts"]]
 
 
 @pytest.mark.lab
 def test_the_template_creates_the_sidecar_of_the_example(helm, service):
-    pod = sidecar_pod(helm, service, config="orders", secret="orders", store="data", restartTime="5m")
+    pod = sidecar_pod(
+        helm, service, config="orders", portSecret="orders", openPort=False, store="data", restartTime="5m"
+    )
     kubernetes_validate.validate(pod, OLDEST, strict=True)
     assert list(violations(pod["spec"])) == []
     _, in_chart = pod["spec"]["containers"]
@@ -252,7 +262,7 @@ def test_the_template_creates_the_sidecar_of_the_example(helm, service):
     assert [mount["mountPath"] for mount in in_chart["volumeMounts"]] == [
         "/run/raft-exporter",
         "/etc/raft-exporter/config",
-        "/etc/raft-exporter/secrets",
+        "/etc/raft-exporter-secret",
         "/var/lib/raft-exporter",
     ]
     assert in_chart.keys() - set(same) == in_example.keys() - set(same)

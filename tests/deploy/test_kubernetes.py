@@ -14,6 +14,7 @@ from click.testing import CliRunner
 from lab.programs import find
 from raft_exporter import __version__, config
 from raft_exporter.cli import main
+from raft_exporter.config.secret_dir import POD_SECRET_DIR
 from tests.deploy.published import operator_schema
 from tests.deploy.restricted import violations
 
@@ -123,13 +124,13 @@ def test_each_violation_of_the_restricted_standard_is_detected():
 def test_the_configuration_is_valid_and_its_files_exist(one, pod, sidecar):
     mounts = {mount["mountPath"]: mount["name"] for mount in sidecar["volumeMounts"]}
     volumes = {volume["name"]: volume for volume in pod["spec"]["volumes"]}
-    command, flag, path = sidecar["args"]
-    assert (command, flag) == ("run", "--config")
+    *flags, path = sidecar["args"]
+    assert flags == ["run", "--secret-dir", str(POD_SECRET_DIR), "--config"]
     folder, name = path.rsplit("/", 1)
     content = one("ConfigMap", volumes[mounts[folder]]["configMap"]["name"])["data"]
     settings = config.parse(content[name], name)
-    for token_file in (settings.web.token_file, settings.reports.token_file):
-        assert "secret" in volumes[mounts[str(token_file).rsplit("/", 1)[0]]]
+    secret = f"{pod['metadata']['labels']['raft-cluster']}-raft-exporter"
+    assert volumes[mounts[str(POD_SECRET_DIR)]]["secret"] == {"secretName": secret, "optional": True}
     assert "emptyDir" in volumes[mounts[str(settings.store.path).rsplit("/", 1)[0]]]
 
 
@@ -179,7 +180,7 @@ def test_selectors_match_the_pods_and_their_ports(resources, pod):
             case "PodMonitor":
                 (wanted,) = inside["selector"]["matchExpressions"]
                 assert wanted["key"] in labels
-                named |= {endpoint["port"] for endpoint in inside["podMetricsEndpoints"]}
+                assert ports.isdisjoint(each["port"] for each in inside["podMetricsEndpoints"]), "has no TLS"
     assert named == ports
 
 

@@ -20,8 +20,10 @@ from lab.monitoring import Alerting
 from lab.programs import find
 from lab.servers.cluster import Cluster
 from lab.servers.variants import VARIANTS
+from raft_exporter.config.secret_dir import POD_SECRET_DIR
 from raft_exporter.demo.cluster import TOKEN, until
 from tests.cli.commands import printed
+from tests.cli.pod_setup.pods import mounted_secret, protected_sidecar
 from tests.integration.scrape import PATIENCE, until_healthy
 
 ROOT = Path(__file__).parents[2]
@@ -102,9 +104,17 @@ def test_the_rules_for_a_new_user_include_the_recording_rules(sh, tmp_path):
     assert ("kind: PrometheusRule" in output, "record:" in output) == (True, True)
 
 
-@pytest.mark.lab
-def test_the_secret_has_a_token(sh):
-    assert by_kind(sh(block("kubernetes", "--from-literal"), "kubectl"))["Secret"]["data"]["token"]
+def with_sidecar(sh):
+    """Run the first step of the guide, and return what it prints."""
+    values = "server: {ha: {enabled: true, raft: {enabled: true}}}"
+    helm = f"helm() {{ echo 'USER-SUPPLIED VALUES:'; echo '{values}'; }}\n"
+    return sh(helm + block("kubernetes", "helm get values"), registry="registry.example.org")
+
+
+def test_the_guide_names_the_files_that_its_first_step_writes(sh):
+    written = set(re.findall(r"Wrote (\S+)", with_sidecar(sh)))
+    named = set(re.findall(r"vault-raft-exporter/[\w.-]+", (ROOT / "docs/kubernetes.md").read_text()))
+    assert written == {*named, "vault-raft-exporter/policy.hcl"}
 
 
 @pytest.mark.lab
@@ -113,10 +123,9 @@ def test_the_role_for_the_pods_has_the_policy(sh, home):
     server = home.run(Cluster("vault", VARIANTS["getting-started"], home.path)).leader()
     (token,) = server.headers.values()
     variables = {"VAULT_ADDR": server.url, "VAULT_TOKEN": token, "VAULT_CACERT": server.tls.ca_file}
-    outside_a_pod = block("kubernetes", "auth enable").replace(
-        "/config ", "/config disable_local_ca_jwt=true "
-    )
-    sh(outside_a_pod, "vault", **variables)
+    commands = "\n".join(re.findall(r"(?m)^   (vault .*)", with_sidecar(sh)))
+    outside_a_pod = commands.replace(" kubernetes_host=", " disable_local_ca_jwt=true kubernetes_host=")
+    sh(f"{outside_a_pod}\n{outside_a_pod}", "vault", **variables)
     role = server.call("GET", "/v1/auth/kubernetes/role/raft-exporter")["data"]
     assert (role["token_policies"], role["bound_service_account_names"]) == (["raft-exporter"], ["vault"])
     assert role["token_no_default_policy"] is True
@@ -128,13 +137,13 @@ def test_each_silence_mutes_a_lost_quorum_of_its_cluster(sh, home):
     url = home.run(Alerting(home.path, {})).alertmanager_url
     amtool = f'amtool() {{ command amtool --alertmanager.url={url} "$@"; }}\n'
     sh(f"curl --silent --fail --retry 60 --retry-delay 1 --retry-all-errors {url}/-/ready", "curl")
-    for page, words in (("kubernetes", "silence add"), ("alerting", "removed"), ("alerting", "planned stop")):
+    for page, words in (("alerting", "removed"), ("alerting", "planned stop")):
         sh(amtool + block(page, words), "amtool")
-    for name in ("vault", "orders", "other"):
+    for name in ("orders", "other"):
         sh(f"{amtool}amtool alert add RaftQuorumLost cluster={name} namespace=default", "amtool")
     alerts = requests.get(f"{url}/api/v2/alerts", timeout=PATIENCE).json()
     silences = {each["labels"]["cluster"]: len(each["status"]["silencedBy"]) for each in alerts}
-    assert silences == {"vault": 1, "orders": 2, "other": 0}
+    assert silences == {"orders": 2, "other": 0}
 
 
 def test_the_commands_in_a_pod(sh, cluster, tmp_path):
@@ -142,10 +151,17 @@ def test_the_commands_in_a_pod(sh, cluster, tmp_path):
     sh(block("kubernetes", "kubectl cp").replace("/dev/", ""))
     assert list((tmp_path / "shm").iterdir()) == []
     assert "n3" in sh("raft-exporter report --all-events incident.tar.gz")
-    links = block("kubernetes", "runbookUrl").replace("http://127.0.0.1:19641", cluster.sidecars["n1"].url)
-    assert "https://docs.example.org/runbook/runbook.html#raftquorumlost" in sh(links, "helm")
+    assert "sidecar of n2" in sh(block("kubernetes", "raft-exporter doctor").partition("\n")[2])
+
+
+@pytest.mark.lab
+def test_the_runbook_is_published_from_a_protected_sidecar(sh, tmp_path):
+    folder = mounted_secret(tmp_path)
+    with protected_sidecar(folder) as sidecar:
+        links = block("kubernetes", "runbookUrl").replace("https://127.0.0.1:19641", sidecar.url)
+        output = sh(links.replace(str(POD_SECRET_DIR), str(folder)), "helm")
+    assert "https://docs.example.org/runbook/runbook.html#raftquorumlost" in output
     assert 'id="raftquorumlost"' in (tmp_path / "runbook/runbook.html").read_text()
-    assert "sidecar of n2" in sh(block("kubernetes", "raft-exporter doctor"))
 
 
 def test_the_commands_for_a_maintenance_that_ends_in_an_incident(sh, cluster, tmp_path):

@@ -10,7 +10,6 @@ import yaml
 from click.testing import CliRunner
 from msgspec.structs import replace
 
-from lab.programs import find
 from raft_exporter.cli import main
 from raft_exporter.health.advice.restart import RestartAdvice
 from tests.cli.conftest import clock
@@ -36,46 +35,26 @@ class Busy(FakeSidecar):
         return replace(super().restart_advice(peer), safe=self.refusals < 0)
 
 
-@pytest.fixture
-def hook(tmp_path):
-    """Run the hook with the address of a sidecar. Return how many seconds it sleeps."""
-    find("wget")
-    slept = tmp_path / "slept"
-    sleep = tmp_path / "sleep"
-    sleep.write_text('#!/bin/sh\nprintf "%${1}s" >> ' + str(slept))
-    sleep.chmod(0o755)
-
-    def run(address: str) -> int:
-        slept.write_text("")
-        shell, flag, script = containers()["orders"]["lifecycle"]["preStop"]["exec"]["command"]
-        assert "http://127.0.0.1:19641" in script
-        script = script.replace("http://127.0.0.1:19641", address)
-        path = f"{tmp_path}:/usr/bin:/bin"
-        result = subprocess.run([shell, flag, script], env={"PATH": path}, check=False, timeout=60)
-        assert result.returncode == 0
-        return len(slept.read_text())
-
-    return run
+def hook(container, folder, functions):
+    """Run the hook of a container with these shell functions, and return its output."""
+    shell, flag, script = containers()[container]["lifecycle"]["preStop"]["exec"]["command"]
+    script = functions + script.replace("/run/raft-exporter", str(folder))
+    return subprocess.check_output(
+        [shell, flag, script], env={"PATH": "/usr/bin:/bin"}, timeout=60, text=True
+    )
 
 
-@pytest.mark.lab
-@pytest.mark.parametrize("refusals", [0, 3])
-def test_the_pod_stops_when_a_restart_of_its_node_is_safe(hook, refusals):
-    sidecar = Busy(cluster(member("n1"), member("n2")))
-    sidecar.refusals = refusals
-    with sidecar:
-        assert hook(sidecar.url) == refusals
-
-
-@pytest.mark.lab
-def test_the_pod_stops_after_a_minute_if_no_sidecar_answers(hook):
-    assert hook("http://127.0.0.1:1") == 60
+@pytest.mark.parametrize("code", [0, 1])
+def test_the_server_stops_as_soon_as_the_hook_of_the_sidecar_has_ended(tmp_path, code):
+    counts_seconds = "sleep() { printf .; }; "
+    assert hook("orders", tmp_path, counts_seconds) == "." * 70
+    hook("raft-exporter", tmp_path, f"alias raft-exporter='exit_with {code}'; exit_with() {{ return $1; }}\n")
+    assert hook("orders", tmp_path, counts_seconds) == ""
 
 
 def test_the_sidecar_runs_until_the_restart_is_safe(clock):
     *_, script = containers()["raft-exporter"]["lifecycle"]["preStop"]["exec"]["command"]
-    (program, *arguments), (_, seconds) = map(str.split, script.split(";"))
-    assert int(seconds) > 2, "the other hook can need so long for its next request"
+    program, *arguments = script.partition(";")[0].split()
     sidecar = Busy(cluster(member("n1"), member("n2")))
     sidecar.refusals = 20
     with sidecar:

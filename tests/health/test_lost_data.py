@@ -12,6 +12,7 @@ from raft_exporter.health.checks import ending_word
 from raft_exporter.views import metrics
 from raft_exporter.views.verdict_metrics import VerdictMetrics
 from tests.cluster.story import probe, refused
+from tests.health.restarts import new_pod
 from tests.health.sidecars import Sidecars
 
 PAGE = "data_lost", ""
@@ -518,3 +519,33 @@ def test_a_later_acceptance_wins_even_if_its_clock_is_behind():
     cluster = Cluster().accept("n1", announces=True)
     cluster["n2"].table.history.accept(0.0, "bob", "", cluster.now, announces=True)
     assert {cluster.run(1)[node].table.history.acceptance.author for node in NODES} == {"bob"}
+
+
+def for_prometheus(story):
+    """Return the labels and values of the three metrics with which Prometheus follows the data."""
+    exported = VerdictMetrics(story.table, story.health)
+    found = dict(exported.collect(story.health.verdict(story.table, story.now), None, "", story.now))
+    return [dict(found[each]) for each in (metrics.IDENTITY, metrics.EMPTY, metrics.ACCEPTANCE)]
+
+
+def test_a_sidecar_exports_the_old_identity_until_a_person_accepts_the_new_one():
+    cluster = taken_over()
+    assert for_prometheus(cluster["n1"]) == [{("old",): 1}, {}, {}]
+    assert for_prometheus(cluster.accept().run(2)["n1"]) == [{("foreign",): 1}, {}, {(): 0}]
+
+
+def test_an_announcement_is_exported_with_its_end():
+    cluster = Cluster()
+    end = round(cluster.now + ANNOUNCED_FOR)
+    assert for_prometheus(cluster.accept(announces=True)["n1"])[2] == {(): end}
+    assert for_prometheus(cluster.skip(ANNOUNCED_FOR).run(1)["n1"])[2] == {}
+
+
+def test_only_the_newest_ids_are_exported():
+    cluster = Cluster("k1 k2 k3").serve("k3 k4 k5").run(2)
+    assert for_prometheus(cluster["n1"])[0].keys() == {("k1",), ("k3",), ("k4",), ("k5",)}
+
+
+@pytest.mark.parametrize(("failure", "empty"), [("not_initialized", {(): 1}), ("sealed", {})])
+def test_a_new_pod_says_whether_its_server_is_empty(failure, empty):
+    assert for_prometheus(new_pod(5, node_failure=failure)) == [{}, empty, {}]

@@ -5,6 +5,8 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import NodeIdentity, NodeStatus, Role, Server
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.storage.event_recorder import EventRecorder
+from raft_exporter.storage.events import EventLog, LastRun
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.earlier_events import blocked
 from tests.cluster.story import agreed
@@ -59,3 +61,14 @@ def test_a_new_address_is_one_event():
     (event,) = map(Event.of, sidecar.events())
     assert (event.kind, event.peer) == ("state", "n2")
     assert "new:1" in event.text
+
+
+@pytest.mark.parametrize(
+    ("last_seen", "pod_started_at", "is_new"),
+    [(900, 950, True), (900, 100, False), (None, 950, True), (None, 100, False), (900, None, False)],
+)
+def test_the_start_of_a_sidecar_says_whether_its_pod_is_new(last_seen, pod_started_at, is_new):
+    recorder = EventRecorder(EventLog(1), lambda: 1000.0, lambda _: None)
+    recorder.record_start(last_seen and LastRun(last_seen, ()), pod_started_at)
+    (entry,) = recorder.log.after(0, 1)
+    assert ("in a new pod" in Event.of(entry).text) is is_new

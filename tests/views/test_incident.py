@@ -191,3 +191,39 @@ def test_a_ticket_at_the_end_of_a_suspected_outage_is_not_its_cause():
     events = {"n2": [check(100.0, RAISED, "writes_unknown"), lag, check(200.0, CLEARED, "writes_unknown")]}
     writes = [WritePeriod(0.0, 60.0, work=True), WritePeriod(200.0, 1000.0, work=True)]
     assert "writes_unknown" in report(events, [], 0.0, 1000.0, writes).split("- Cause: ")[1].splitlines()[0]
+
+
+def started(at, number=1, **fields):
+    return Event(number, at, EntryKind.STARTED, text="this sidecar started", **fields)
+
+
+AROUND_AN_OUTAGE = [WritePeriod(0.0, 100.0, work=True), WritePeriod(150.0, 1000.0, work=True)]
+
+
+@pytest.mark.parametrize(
+    ("restarted", "sentence"),
+    [
+        (("n1",), "No alert about it was due to page."),
+        (("n1", "n2"), "this report can't tell whether it paged."),
+    ],
+)
+def test_a_page_is_denied_only_if_a_sidecar_ran_during_the_whole_outage(restarted, sentence):
+    events = {
+        node: [started(0.0), *[started(130.0, 2, new_pod=True)] * (node in restarted)]
+        for node in ("n1", "n2")
+    }
+    text = report(events, (), 0.0, 1000.0, AROUND_AN_OUTAGE)
+    assert sentence in text
+    assert ("| the pod n1 is new |" in text, "volume" in text) == (True, False)
+
+
+@pytest.mark.parametrize(
+    ("new", "words"),
+    [(("n1",), "The pod n1 is new"), (("n1", "n2"), "The pods n1 and n2 are new")],
+)
+def test_new_pods_without_earlier_events_have_new_volumes(new, words):
+    events = {node: [started(130.0, new_pod=node in new)] for node in ("n1", "n2")}
+    text = report(events, (), 0.0, 1000.0, AROUND_AN_OUTAGE[1:])
+    assert (words in text, "new too." in text) == (True, True)
+    assert ("a loss of data" in text) is (len(new) == 2)
+    assert "new too." not in report(events, (), 200.0, 1000.0, AROUND_AN_OUTAGE[1:])

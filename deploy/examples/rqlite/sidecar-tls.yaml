@@ -5,7 +5,7 @@ spec:
       $setElementOrder/containers: [{name: rqlite}, {name: raft-exporter}]
       containers:
         - name: raft-exporter
-          args: [run, --config, /etc/raft-exporter/raft-exporter.yml]
+          args: [run, --secret-dir, /etc/raft-exporter-secret, --store, /rqlite/raft-exporter.db, --config, /etc/raft-exporter/raft-exporter.yml]
           volumeMounts:
             - {name: raft-exporter, mountPath: /etc/raft-exporter, readOnly: true}
       volumes:

@@ -14,13 +14,11 @@ spec:
             - -c
             - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
             - raft-exporter
-          args: [run]
+          args: [run, --secret-dir, /etc/raft-exporter-secret, --config, /etc/raft-exporter-secret/raft-exporter.yml, --store, /rqlite/raft-exporter.db]
           env:
             # A pod that is back within this time sends no notification. It includes scheduling and catching up.
             - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
-            - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
-              valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
-          ports: [{name: raft-exporter, containerPort: 19641}]
+          ports: [{name: raft-https, containerPort: 19641}]
           resources: # no CPU limit: a throttled sidecar reports healthy members as unreachable
             requests: {cpu: 50m, memory: 96Mi}
             limits: {memory: 256Mi}
@@ -32,7 +30,10 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: raft-exporter-socket, mountPath: /run/raft-exporter}
-            # To detect a full disk. The sidecar sees only an empty folder.
-            - {name: storage, subPath: raft-exporter, mountPath: /rqlite, readOnly: true}
+            - {name: raft-exporter-secret, mountPath: /etc/raft-exporter-secret, readOnly: true}
+            # For the database, and to detect a full disk. The sidecar sees only its own folder.
+            - {name: storage, subPath: raft-exporter, mountPath: /rqlite, readOnly: false}
       volumes:
         - {name: raft-exporter-socket, emptyDir: {medium: Memory, sizeLimit: 1Mi}}
+        # From `raft-exporter setup-pods other --release rqlite`. The node starts without it, and the sidecar does not.
+        - {name: raft-exporter-secret, secret: {secretName: rqlite-raft-exporter, optional: true}}

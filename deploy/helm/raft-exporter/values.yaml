@@ -16,6 +16,7 @@ site:
   # Base URL of Grafana, for the link to the dashboard. Default: the status page of a sidecar.
   grafanaUrl: ""
 
+# For sidecars without TLS. Each cluster with TLS gets its own PodMonitor from `raft-exporter setup-pods`.
 podMonitor:
   enabled: true
   # Labels that the `podMonitorSelector` of your Prometheus selects, such as {release: prometheus}.
@@ -45,9 +46,6 @@ dashboards:
 # A ConfigMap with the configuration file of the sidecar (docs/configuration.md).
 config:
   enabled: false
-  # The content of raft-exporter.yml. With the Secret that README.md describes, add:
-  #   web: {token_file: /etc/raft-exporter/secrets/web-token}
-  #   reports: {token_file: /etc/raft-exporter/secrets/reports-token}
-  # For the write probe (docs/operations.md, "Turn on the write probe"), add:
+  # The content of raft-exporter.yml. For the write probe (docs/operations.md, "Turn on the write probe"), add:
   #   node: {api: {write_probe: true}}
   content: {}

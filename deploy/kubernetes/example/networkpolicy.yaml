@@ -14,13 +14,13 @@ spec:
             matchLabels: {app.kubernetes.io/name: raftnode}
       ports:
         - {protocol: TCP, port: raft}
-        - {protocol: TCP, port: raft-exporter}
+        - {protocol: TCP, port: raft-https}
     - from:
         - namespaceSelector: {}
           podSelector:
             matchLabels: {app.kubernetes.io/name: prometheus}
       ports:
-        - {protocol: TCP, port: raft-exporter}
+        - {protocol: TCP, port: raft-https}
     - from:
         - podSelector: {}
       ports:

@@ -10,7 +10,7 @@ spec:
   selector: {app.kubernetes.io/name: raftnode}
   ports:
     - {name: raft, port: 7000, targetPort: raft}
-    - {name: raft-exporter, port: 19641, targetPort: raft-exporter}
+    - {name: raft-https, port: 19641, targetPort: raft-https}
 ---
 # The Raft addresses of the nodes. A restarted pod has a new IP address, and DNS servers return the old one for up to half a
 # minute. The address of its Service stays the same. Nodes must find each other before they are ready.
@@ -24,7 +24,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: raftnode-0}
   ports:
     - {name: raft, port: 7000, targetPort: raft}
-    - {name: raft-exporter, port: 19641, targetPort: raft-exporter}
+    - {name: raft-https, port: 19641, targetPort: raft-https}
 ---
 apiVersion: v1
 kind: Service
@@ -36,7 +36,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: raftnode-1}
   ports:
     - {name: raft, port: 7000, targetPort: raft}
-    - {name: raft-exporter, port: 19641, targetPort: raft-exporter}
+    - {name: raft-https, port: 19641, targetPort: raft-https}
 ---
 apiVersion: v1
 kind: Service
@@ -48,7 +48,7 @@ spec:
   selector: {statefulset.kubernetes.io/pod-name: raftnode-2}
   ports:
     - {name: raft, port: 7000, targetPort: raft}
-    - {name: raft-exporter, port: 19641, targetPort: raft-exporter}
+    - {name: raft-https, port: 19641, targetPort: raft-https}
 ---
 # For the clients of the service.
 apiVersion: v1

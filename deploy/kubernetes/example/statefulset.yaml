@@ -15,7 +15,7 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: raftnode
-        raft-cluster: demo # the PodMonitor selects this label; the value becomes the label `cluster`
+        raft-cluster: demo # the PodMonitor selects this label
     spec:
       automountServiceAccountToken: false
       terminationGracePeriodSeconds: 30
@@ -74,12 +74,12 @@ spec:
             - -c
             - trap 'kill $!; wait; exit 0' TERM; while :; do raft-exporter "$@" & wait $!; echo "exit code $?"; sleep 180 & wait $!; done
             - raft-exporter
-          args: [run, --config, /etc/raft-exporter/config/raft-exporter.yml]
+          args: [run, --secret-dir, /etc/raft-exporter-secret, --config, /etc/raft-exporter/config/raft-exporter.yml]
           env:
             # A pod that is back within this time sends no notification. It includes scheduling and catching up.
             - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
           ports:
-            - {name: raft-exporter, containerPort: 19641}
+            - {name: raft-https, containerPort: 19641}
           # No probes: one that fails makes the pod unready.
           resources:
             requests: {cpu: 50m, memory: 96Mi}
@@ -93,7 +93,7 @@ spec:
             - {name: observer, mountPath: /run/raft-exporter}
             - {name: raft-exporter-store, mountPath: /var/lib/raft-exporter}
             - {name: raft-exporter-config, mountPath: /etc/raft-exporter/config, readOnly: true}
-            - {name: raft-exporter-secrets, mountPath: /etc/raft-exporter/secrets, readOnly: true}
+            - {name: raft-exporter-secret, mountPath: /etc/raft-exporter-secret, readOnly: true}
       volumes:
         # For the socket of the observer.
         - name: observer
@@ -105,8 +105,8 @@ spec:
         # Optional, so that the node starts without them. The sidecar starts when they exist.
         - name: raft-exporter-config
           configMap: {name: raft-exporter, optional: true}
-        - name: raft-exporter-secrets
-          secret: {secretName: raft-exporter, defaultMode: 0440, optional: true}
+        - name: raft-exporter-secret # from `raft-exporter setup-pods other --release demo`
+          secret: {secretName: demo-raft-exporter, optional: true}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -1,5 +1,5 @@
-# Selects all pods with the label `raft-cluster` and a port named `raft-exporter`. A ServiceMonitor only finds the ports of
-# native sidecars with Prometheus 3 or later.
+# Selects all pods with the label `raft-cluster` and a port named `raft-exporter`, which has no TLS. A ServiceMonitor only
+# finds the ports of native sidecars with Prometheus 3 or later.
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:

@@ -45,7 +45,7 @@ class SidecarContainer:
         if self.is_new:
             values.append(_CONTAINERS, _new_container())
         self.spec = next(each for each in values.mappings(_CONTAINERS) if each.text("name") == NAME)
-        plan.had_secret = self.has_flag("secret-dir")
+        plan.had_sidecar, plan.had_secret = not self.is_new, self.has_flag("secret-dir")
         for flag in ("web-config", "sidecars") if not plan.had_secret else ():
             if self.has_flag(flag):
                 raise self.spec.error("args", f"the Secret replaces --{flag}: remove it")

@@ -35,6 +35,7 @@ class ChartPlan:
     namespace: str
     pod: str
     """The name of the first pod."""
+    had_sidecar: bool = False
     had_secret: bool = False
     """Whether the values already used the Secret, so that it exists in the cluster."""
     has_write_probe: bool = False

@@ -31,11 +31,11 @@ class ServerConfig:
 
     def __init__(self, text: str) -> None:
         self.text = text
-        self._settings = list(_settings(text))
+        self.settings = list(_settings(text))
 
     def values(self, block: str, key: str) -> list[str]:
         """Return each value of a key, anywhere in the top-level blocks with this name."""
-        return [each.value for each in self._settings if each.blocks[:1] == (block,) and each.key == key]
+        return [each.value for each in self.settings if each.blocks[:1] == (block,) and each.key == key]
 
     def is_on(self, block: str, key: str) -> bool:
         """Return whether a boolean is true in any of these blocks."""
@@ -43,7 +43,7 @@ class ServerConfig:
 
     def with_statsd(self, address: str) -> str:
         """Return the text with ``statsd_address``. A ``telemetry`` block keeps its other keys."""
-        block = next((each for each in self._settings if each[:3] == ((), "telemetry", "")), None)
+        block = next((each for each in self.settings if each[:3] == ((), "telemetry", "")), None)
         is_json = self.text.lstrip().startswith("{") and not self.text.lstrip().startswith("{{")
         if block is None and not is_json:
             keys = f'  statsd_address   = "{address}"\n  disable_hostname = true\n'

@@ -212,6 +212,7 @@ class VaultAdapter(Adapter):
         "raft_node_sealed": Condition.ALWAYS,
         "raft_node_version_info": Condition.ALWAYS,
         "raft_node_cluster_info": Condition.ALWAYS,
+        "raft_cluster_identity": Condition.ALWAYS,
         "raft_node_last_log_index": Condition.ALWAYS,
         "raft_node_commit_index": Condition.ALWAYS,
         "raft_node_applied_index": Condition.ALWAYS,

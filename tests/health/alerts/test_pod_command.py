@@ -31,10 +31,10 @@ def in_pod(pod="vault-0", namespace="secrets", auto_unseal=False):
 
 
 class Pods(Sidecars):
-    servers = tuple(Server(f"n{number}", f"vault-{number - 1}.vault-internal:8201") for number in (1, 2, 3))
+    servers = tuple(Server(f"n{number}", f"vault-{number - 1}.vault-internal:8201") for number in range(1, 6))
 
-    def __init__(self, **options):
-        super().__init__()
+    def __init__(self, size=3, **options):
+        super().__init__(size)
         for number, story in enumerate(self.stories.values()):
             story.sidecar = in_pod(f"vault-{number}", **options)
 
@@ -119,6 +119,18 @@ def test_the_command_fits_the_cause(fault, words, command):
     page = pods.page()
     assert words in page.title
     assert page.step.endswith(f" Run: {command}")
+
+
+@pytest.mark.parametrize(
+    ("missing", "is_scaled"), [(("n4", "n5"), True), (("n3", "n5"), False), (("n3", "n4", "n5"), False)]
+)
+def test_the_voters_of_the_last_pods_are_to_be_removed_while_a_quorum_can_do_that(missing, is_scaled):
+    pods = Pods(5)
+    pods.dead = set(missing)
+    pods.run(8).blocked = {(node, peer): unresolved for node in pods.stories for peer in missing}
+    page = pods.page()
+    assert "probably not running" in page.title
+    assert ("vault operator raft remove-peer n4" in page.step) is is_scaled
 
 
 def test_with_auto_unseal_the_log_shows_why_a_server_is_sealed():

@@ -6,7 +6,7 @@ from raft_exporter.cluster.evidence import Outcome, Sign, StatusLost
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.sidecar_status import LoginFailure, SidecarStatus
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import Story, examples, fetched, leading, names_all, probe
 from tests.health.sidecars import Sidecars
@@ -142,6 +142,23 @@ def test_a_token_that_all_servers_refuse_is_not_the_fault_of_one_host(refusing, 
     assert ticket.title == title
     assert sum(each.text.startswith(title) for each in problem_texts(sidecars.view("n2").health)) == 1
     assert ("snapshot was restored" in ticket.step) is title.startswith("All")
+
+
+@pytest.mark.parametrize(
+    ("failure", "title", "step"),
+    [
+        (LoginFailure.NO_ROLE, "The sidecars' login role does not exist.", "Create the role"),
+        (LoginFailure.REFUSED, "The sidecar on n1 can't log in.", "Check that the auth method"),
+    ],
+)
+def test_a_login_that_fails_asks_for_no_new_token(failure, title, step):
+    sidecars = Sidecars().configure(refused_token="The login fails.", login_failure=failure)
+    ticket = sidecars.run(62)["n1"].health.ledger.open["token_refused", "n1"]
+    assert (ticket.title, ticket.step[: len(step)]) == (title, step)
+    for node, story in sidecars.stories.items():
+        sidecars.status[node], story.table.inputs.up["node"] = None, False
+    page = sidecars.run(70)["n1"].health.exported.series["writes_unknown", ""].problem
+    assert names_all(f"{page.title} {page.step}", title, f"Try a write. {step}")
 
 
 def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():

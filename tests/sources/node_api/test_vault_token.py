@@ -1,11 +1,13 @@
 """The login and the renewal of the token, with the answers of Vault."""
 
 import asyncio
+import json
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from raft_exporter.config.schema import LoginConfig
+from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.http import HttpAnswer
@@ -32,6 +34,26 @@ async def test_a_refused_login_is_reported_until_one_succeeds(tmp_path, status, 
     assert keeper.refusal == (f"/v1/auth/kubernetes/login: {refusal}" if refusal else "")
     await keeper._keep(None)
     assert (keeper.refusal, keeper.hint) == ("", "")
+
+
+@pytest.mark.parametrize(
+    ("error", "failure"),
+    [
+        ('invalid role name "r"', LoginFailure.NO_ROLE),
+        ('role "r" could not be found', LoginFailure.NO_ROLE),
+        ("service account name not authorized", LoginFailure.REFUSED),
+    ],
+)
+async def test_a_missing_role_is_told_from_other_refusals(tmp_path, error, failure):
+    (tmp_path / "jwt").write_text("signed")
+    answer = HttpAnswer(400, "application/json", json.dumps({"errors": [error]}).encode())
+    keeper = keeper_with(
+        LoginConfig(role="r", jwt_file=str(tmp_path / "jwt")), Mock(post=AsyncMock(return_value=answer))
+    )
+    assert keeper.login_failure is None
+    with pytest.raises(NodeError):
+        await keeper._keep(None)
+    assert keeper.login_failure is failure
 
 
 async def test_a_missing_account_is_a_refusal(tmp_path):

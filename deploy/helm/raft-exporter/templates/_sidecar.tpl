@@ -1,9 +1,11 @@
 {{/*
 The container of the sidecar, for the pod of a node. Parameters:
   image         the image (required)
+  portSecret    the Secret from `raft-exporter setup-pods other`, for TLS, the password and signed reports (required)
+  openPort      true in place of portSecret: the port has no TLS and no password
   args          the arguments of `run`; default: --config /etc/raft-exporter/config/raft-exporter.yml
   config        the ConfigMap with raft-exporter.yml (required without args)
-  secret        a Secret with the tokens, mounted at /etc/raft-exporter/secrets
+  secret        a Secret with further files, such as the server's token, mounted at /etc/raft-exporter/secrets
   store         the name of a volume for the database, mounted at /var/lib/raft-exporter
   restartTime   how long a pod may be away without a notification; default: cluster.restart_time of the ConfigMap, or 5m
   writeProbe    true turns on the write probe, for Vault, OpenBao, Consul and Nomad; default: node.api.write_probe of the ConfigMap, or off
@@ -11,6 +13,9 @@ The container of the sidecar, for the pod of a node. Parameters:
 The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same parameters, and the label raft-cluster.
 */}}
 {{- define "raft-exporter.container" -}}
+{{- if eq (not .portSecret) (ne (toString .openPort) "true") }}
+{{- fail "raft-exporter.container: expected either portSecret, with the Secret from `raft-exporter setup-pods other`, or openPort true" }}
+{{- end -}}
 - name: raft-exporter
   image: {{ required "raft-exporter.container: image is required" .image | quote }}
   command: # restart the sidecar inside its container: a container that exits makes the pod unready
@@ -24,6 +29,10 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
     - raft-exporter
   args:
     - run
+    {{- if .portSecret }}
+    - --secret-dir
+    - /etc/raft-exporter-secret
+    {{- end }}
     {{- if .args }}
     {{- toYaml .args | nindent 4 }}
     {{- else }}
@@ -38,7 +47,7 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
       value: {{ .writeProbe | quote }}
     {{- end }}
   ports:
-    - name: raft-exporter
+    - name: {{ if .portSecret }}raft-https{{ else }}raft-exporter{{ end }}
       containerPort: 19641
   {{- /* No probes: one that fails makes the pod unready. */}}
   resources:
@@ -67,6 +76,11 @@ The pod also needs the volumes of raft-exporter.sidecarVolumes, with the same pa
       mountPath: /etc/raft-exporter/config
       readOnly: true
     {{- end }}
+    {{- if .portSecret }}
+    - name: raft-exporter-secret
+      mountPath: /etc/raft-exporter-secret
+      readOnly: true
+    {{- end }}
     {{- if .secret }}
     - name: raft-exporter-secrets
       mountPath: /etc/raft-exporter/secrets
@@ -87,7 +101,7 @@ The same container for initContainers. The node then does not start while the im
 {{- end }}
 
 {{/*
-The volumes of the pod. The node also starts without the ConfigMap and the Secret. If it embeds the observer, mount
+The volumes of the pod. The node also starts without the ConfigMap and the Secrets. If it embeds the observer, mount
 raft-exporter-observer at /run/raft-exporter in its container.
 */}}
 {{- define "raft-exporter.sidecarVolumes" -}}
@@ -99,6 +113,12 @@ raft-exporter-observer at /run/raft-exporter in its container.
 - name: raft-exporter-config
   configMap:
     name: {{ required "raft-exporter.sidecarVolumes: config or args is required" .config }}
+    optional: true
+{{- end }}
+{{- if .portSecret }}
+- name: raft-exporter-secret
+  secret:
+    secretName: {{ .portSecret }}
     optional: true
 {{- end }}
 {{- if .secret }}

@@ -3,7 +3,7 @@ server:
   extraLabels: {raft-cluster: consul}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.12.0
+      image: registry.example.org/raft-exporter:0.11.0
       command: # restart the sidecar inside its container: a container that exits makes the pod unready
         - sh
         - -c

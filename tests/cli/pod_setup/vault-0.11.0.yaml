@@ -1,9 +1,9 @@
-# Instead of values-tls.yaml: the same values, with the write probe. See docs/kubernetes.md.
+# Instead of values.yaml, if the server has TLS. It needs the volume raft-exporter-ca: see docs/kubernetes.md.
 server:
   extraLabels: {raft-cluster: vault}
   extraContainers:
     - name: raft-exporter
-      image: registry.example.org/raft-exporter:0.12.0
+      image: registry.example.org/raft-exporter:0.11.0
       command: # restart the sidecar inside its container: a container that exits makes the pod unready
         - sh
         - -c
@@ -13,8 +13,6 @@ server:
       env:
         # A pod that is back within this time sends no notification. It includes scheduling, unsealing and catching up.
         - {name: RAFT_EXPORTER_RUN_RESTART_TIME, value: 5m}
-        # A write that changes no data, about every 5 s. It needs the permission in policy-write-probe.hcl.
-        - {name: RAFT_EXPORTER_RUN_WRITE_PROBE, value: "true"}
         - name: RAFT_EXPORTER_TOKEN # lets the sidecars share overrides, so that a maintenance survives its pod
           valueFrom: {secretKeyRef: {name: raft-exporter-token, key: token, optional: true}}
         - {name: VAULT_CACERT, value: /etc/raft-exporter/ca/ca.crt}
