@@ -116,6 +116,8 @@ _FOR_RULES: Final = (
     metrics.LEADER_TERM,
     metrics.SHARE,
     metrics.PEER_NAME,
+    metrics.EMPTY,
+    metrics.ACCEPTANCE,
 )
 
 

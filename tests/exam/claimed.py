@@ -58,6 +58,7 @@ def is_met(cell, variant):
         Condition.BOTH: variant.reads_api and variant.telemetry,
         Condition.PROBE_TLS: variant.probe_tls,
         Condition.WRITE_PROBE: variant.write_probe,
+        Condition.IDENTITY: False,  # depends on the server, and not on the variant
         Condition.NEVER: False,
     }.get(cell, True)
 

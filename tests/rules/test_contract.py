@@ -49,7 +49,7 @@ def test_a_rule_can_be_copied_out_of_the_file():
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rules_text()))
 
 
-def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair():
+def test_only_the_checks_that_one_sidecar_cannot_decide_join_more_than_the_repair():
     repair = re.compile(r"unless on \(cluster, namespace\)\s+(\(max_over_time\()?raft_cluster_repair.*")
     raising = {
         check.alert: ALERTS[check.alert].source["expr"].split("# A lost scrape")[0] for check in CHECKS
@@ -57,7 +57,9 @@ def test_only_the_checks_that_a_lone_sidecar_affects_join_more_than_the_repair()
     joined = {alert for alert, expression in raising.items() if " on (" in repair.sub("", expression)}
     with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftNodeIsolated"}
     of_blind_sidecars = {"RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown"}
-    assert joined == with_suspicions | of_blind_sidecars | {"RaftQuorumAtRisk", "RaftVotersMissing"}
+    with_known_data = {"RaftDataLost", "RaftNotInConfiguration"}
+    with_counts = {"RaftQuorumAtRisk", "RaftVotersMissing"}
+    assert joined == with_suspicions | of_blind_sidecars | with_known_data | with_counts
 
 
 def test_more_checks_get_another_group(monkeypatch):

@@ -93,6 +93,7 @@ class Condition(StrEnum):
     EXPECTED_VOTERS = "`cluster.expected_voters`"
     PROBE_TLS = "`probe.tls`"
     WRITE_PROBE = "write probe"
+    IDENTITY = "Nomad from 1.7, Consul with Connect"
     NEVER = "no"
 
 

@@ -145,7 +145,7 @@ class Agent(Adapter):
     whoami_path = "/v1/acl/token/self?stale=true"
     raft_port_hint = "if the port uses TLS, let the sidecars reach each other: each reports its own server"
     exports = Adapter.exports | {
-        "raft_cluster_identity": Condition.ALWAYS,
+        "raft_cluster_identity": Condition.IDENTITY,
         "raft_peer_autopilot_healthy": Condition.TOKEN,
         **dict.fromkeys(OF_WRITE_PROBE, Condition.WRITE_PROBE),
     }

@@ -1,0 +1,1 @@
+"""The time that ``setup-pods`` needs for large values."""

@@ -1,0 +1,5 @@
+"""``python -m bench.setup_pods``."""
+
+from bench.setup_pods.command import main
+
+main()
