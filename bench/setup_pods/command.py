@@ -4,7 +4,6 @@ import resource
 import subprocess
 import sys
 import tempfile
-from pathlib import Path
 
 import click
 import yaml

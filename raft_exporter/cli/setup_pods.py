@@ -197,7 +197,9 @@ def _steps(release: Release, plan: ChartPlan) -> Iterator[tuple[str, ...]]:
         f"helm upgrade {release.name} {_CHARTS[release.chart]} --namespace {release.namespace} "
         f"--version VERSION --values {file(VALUES_FILE)}",
     )
-    if not plan.replaces_pods:
+    if plan.had_secret and not plan.replaces_pods:
+        yield ("A new Secret or image needs no new pod, but other changes do: see docs/kubernetes.md.",)
+    elif not plan.replaces_pods:
         yield ("Replace the pods one at a time, and the active server last: see docs/kubernetes.md.",)
     if not plan.had_sidecar:
         yield scrape

@@ -75,6 +75,8 @@ class NodeView(Struct, frozen=True):
     """The setting ``node.data_dir``, even if the sidecar may not enter that directory."""
     product: str | None = None
     """The same as ``system``, but ``openbao`` for OpenBao, whose system is ``vault``."""
+    in_pod: bool = False
+    """Whether the node runs in Kubernetes."""
 
 
 class QuorumView(Struct, frozen=True):
@@ -451,6 +453,7 @@ def cluster_view(
             data_dir=checks.sidecar.data_dir or None,
             data_owner=checks.sidecar.data_owner or None,
             auto_unseal=checks.sidecar.auto_unseal,
+            in_pod=bool(checks.sidecar.namespace),
         ),
         quorum=QuorumView.of(
             verdict.quorum, state.configuration.index if state.configuration else None, state.roster.size

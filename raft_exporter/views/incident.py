@@ -235,14 +235,13 @@ def _new_volumes(starts: Mapping[str, Sequence[Event]], since: float) -> Iterato
     """Yield a paragraph about the new pods whose sidecars have no earlier event."""
     first = {name: each.at for name, own in starts.items() for each in own if each.new_pod and each.id == 1}
     if new := {name: at for name, at in first.items() if at >= since}:
-        subject = "The pod {} is" if len(new) == 1 else "The pods {} are"
         yield (
-            f"{subject.format(escaped(listed(sorted(new))))} new, with no record from before "
-            f"{local_time(min(new.values()))}. Unless the sidecar was just added, or has no database, "
-            f"{'its volume is' if len(new) == 1 else 'their volumes are'} new too."
+            "These pods started without an earlier record. "
+            "Each got a new volume then, unless its sidecar was new, or has no database:"
         )
+        yield "\n".join(f"- {escaped(name)}, at {local_time(at)}" for name, at in sorted(new.items()))
     if new and new.keys() == starts.keys():
-        yield "So this report can lack the start of an outage, and a loss of data."
+        yield f"This report can't show an outage or a loss of data before {local_time(min(new.values()))}."
 
 
 def _other_problems(

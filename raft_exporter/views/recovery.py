@@ -4,7 +4,7 @@ import json
 import shlex
 from collections.abc import Iterable
 from pathlib import PurePosixPath
-from typing import Final, TypeAlias
+from typing import Final, NamedTuple, TypeAlias
 
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.names import listed
@@ -47,6 +47,35 @@ _KEEP_OFF: Final = (
 _ANNOUNCE: Final = "Run raft-exporter accept-loss --announce, so that the lost writes send no new page."
 _ACCEPT: Final = (
     "When you have saved all that you can, and the page is still open, run raft-exporter accept-loss."
+)
+
+
+class _Handling(NamedTuple):
+    """How a person handles the servers during a recovery with ``peers.json``."""
+
+    retire: str
+    before_file: str
+    after_file: str
+    again: str
+    replace: str
+
+
+_ON_HOSTS: Final = _Handling(
+    retire="On each host that is still up, disable the service, copy its data directory to a safe place, and "
+    "empty it. Stop the sidecars of {lost}, and remove them from the targets of Prometheus.",
+    before_file="Stop the service on {survivors}, and make a second copy of its data. Keep both.",
+    after_file="Start the service on {survivors}.",
+    again="stop the service, put the second copy back, and repeat the previous step",
+    replace="Add new servers with empty data directories,",
+)
+_IN_PODS: Final = _Handling(
+    retire="If one of these pods still has its old volume, take a snapshot of that volume. Then delete its "
+    "volume claim, and the pod.",
+    before_file="Take a snapshot of the volume of {survivors}. A server reads the next file only when it "
+    "starts, so write it while the server runs: use kubectl exec -i POD -- tee FILE.",
+    after_file="Delete the pod of {survivors}, and keep the volume. Delete several pods in one command.",
+    again="restore the volume from its snapshot, and repeat the previous step",
+    replace="Let the empty pods join,",
 )
 
 _IDS_SINCE: Final = 3
@@ -189,20 +218,20 @@ def _steps(plan: Plan, node: NodeView) -> list[str]:
     promote = (
         f" No voter remains, so {promoted} must vote: remove {system.non_voter_setting}." if promoted else ""
     )
+    how = _IN_PODS if node.in_pod else _ON_HOSTS
     return [
         first,
         _save_step(plan, system),
         _ANNOUNCE,
         f"Make sure that {lost} can't start again with the old data. Otherwise, you may get two clusters. "
-        "On each host that is still up, disable the service, copy its data directory to a safe place, and "
-        f"empty it. Stop the sidecars of {lost}, and remove them from the targets of Prometheus.",
+        + how.retire.format(lost=lost),
         f"Check what you will lose. {_loss(plan)}",
-        f"Stop the service on {survivors}, and make a second copy of its data. Keep both.{promote}",
+        how.before_file.format(survivors=survivors) + promote,
         _file_step(plan, node),
-        f"Start the service on {survivors}.{unseal} Wait until raft-exporter status shows a leader. If none "
-        "is elected, stop the service, put the second copy back, and repeat the previous step.",
-        "Add new servers with empty data directories, until the cluster has as many voters as before. The "
-        "alerts about the lost servers end then.",
+        f"{how.after_file.format(survivors=survivors)}{unseal} Wait until raft-exporter status shows a "
+        f"leader. If none is elected, {how.again}.",
+        f"{how.replace} until the cluster has as many voters as before. The alerts about the lost servers "
+        "end then.",
     ]
 
 

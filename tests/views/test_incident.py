@@ -11,6 +11,7 @@ from raft_exporter.views.api_responses import Event
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.incident import report
 from raft_exporter.views.timeline import timeline
+from raft_exporter.views.times import local_time
 from tests.web.fake_sidecar import offline_check
 
 RAISED, CLEARED = EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED
@@ -217,13 +218,12 @@ def test_a_page_is_denied_only_if_a_sidecar_ran_during_the_whole_outage(restarte
     assert ("| the pod n1 is new |" in text, "volume" in text) == (True, False)
 
 
-@pytest.mark.parametrize(
-    ("new", "words"),
-    [(("n1",), "The pod n1 is new"), (("n1", "n2"), "The pods n1 and n2 are new")],
-)
-def test_new_pods_without_earlier_events_have_new_volumes(new, words):
-    events = {node: [started(130.0, new_pod=node in new)] for node in ("n1", "n2")}
+@pytest.mark.parametrize("new", [("n1",), ("n1", "n2")])
+def test_each_pod_without_earlier_events_has_the_time_of_its_new_volume(new):
+    times = {"n1": 130.0, "n2": 190.0}
+    events = {node: [started(at, new_pod=node in new)] for node, at in times.items()}
     text = report(events, (), 0.0, 1000.0, AROUND_AN_OUTAGE[1:])
-    assert (words in text, "new too." in text) == (True, True)
-    assert ("a loss of data" in text) is (len(new) == 2)
-    assert "new too." not in report(events, (), 200.0, 1000.0, AROUND_AN_OUTAGE[1:])
+    assert "a new volume" in text
+    assert tuple(node for node, at in times.items() if f"- {node}, at {local_time(at)}" in text) == new
+    assert (f"a loss of data before {local_time(130.0)}" in text) is (len(new) == 2)
+    assert "volume" not in report(events, (), 200.0, 1000.0, AROUND_AN_OUTAGE[1:])

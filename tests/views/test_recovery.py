@@ -340,3 +340,11 @@ def test_a_restore_with_auto_unseal_restarts_the_first_server_before_the_others_
     assert re.search(
         r"restore -force.*auto-unseal.*restart that server.*raft-stop-in-turn@.*others join", step
     )
+
+
+def test_the_steps_for_pods_stop_no_service_and_restart_after_the_file_is_written():
+    on_hosts = view(member("n1"), lost("n2"), lost("n3"), system="vault")
+    found = steps(replace(on_hosts, node=replace(on_hosts.node, in_pod=True)))
+    assert not re.search(r"service|each host|targets of Prometheus", " ".join(found))
+    assert found[6] == steps(on_hosts)[6]
+    assert found[7].startswith("Delete the pod of n1, and keep the volume.")

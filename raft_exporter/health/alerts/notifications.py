@@ -372,7 +372,7 @@ def what_is_wrong(problem: Problem, about: TemplateContext) -> WhatIsWrong:
     is_of_cluster, summary = check.subject is Subject.CLUSTER, about.text(check.summary)
     if problem.specific_summary:
         return WhatIsWrong(problem.specific_summary, summary if is_of_cluster else "")
-    if problem.members and is_of_cluster and not (problem.cause or problem.own):
+    if problem.members and check.meaning.about_voters and not (problem.cause or problem.own):
         cause = "{member} {is} unavailable."
     names_only_members = is_of_cluster and "{member}" in cause
     return WhatIsWrong(about.text(cause), summary if names_only_members or not cause else "")

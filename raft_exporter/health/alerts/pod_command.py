@@ -81,7 +81,8 @@ def _template(problem: Problem, sidecar: SidecarStatus) -> str:
 
 def _pod_of(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> str:
     """Return the pod of the first member that a problem is about, or else that of this sidecar."""
-    peers = [peer for peer in problem.members if peer and peer != state.node.id]
+    members = problem.members or ([problem.leader] if problem.check.detection.of_leader else [])
+    peers = [peer for peer in members if peer and peer != state.node.id]
     if not peers:
         return sidecar.host
     peer = min(peers, key=state.name_of)

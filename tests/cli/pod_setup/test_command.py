@@ -188,3 +188,11 @@ def test_an_old_sidecar_needs_a_new_image(tmp_path):
 def test_a_wrong_option_is_named(option):
     result = run("setup-pods", "vault", "--namespace", "a", option)
     assert (result.exit_code, option.partition("=")[0] in result.stderr) == (2, True)
+
+
+def test_only_a_run_that_adds_the_secret_asks_for_new_pods(setup):
+    setup(RAFT)
+    assert "Replace the pods" in setup.output
+    setup(setup.texts()["merged-values.yaml"], "--new-secret")
+    assert "Replace the pods" not in setup.output
+    assert "needs no new pod" in setup.output

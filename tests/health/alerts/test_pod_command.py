@@ -14,6 +14,7 @@ from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks import CHECKS, quorum
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.node import TEST_ALERT
+from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.views.verdict_metrics import _in_two_labels
@@ -168,3 +169,11 @@ def test_a_voter_that_has_left_is_named_by_its_seat():
 def test_only_valid_names_enter_a_command(status):
     problem = Problem(check=quorum.QUORUM_AT_RISK, members=["n1"])
     assert "kubectl" not in worded(problem, Pods()["n1"].table, status).step
+
+
+def test_slow_writes_without_a_cause_lead_to_the_leaders_pod_and_call_nobody_unavailable():
+    table, sidecar = Story(*Pods.servers[:3], node=Pods.servers[0]).table, in_pod()
+    unnamed = worded(Problem(check=COMMIT_SLOW, leader="n3"), table, sidecar)
+    assert unnamed.step.endswith("kubectl exec vault-2 -n secrets -c raft-exporter -- raft-exporter doctor")
+    named = worded(Problem(check=COMMIT_SLOW, leader="n3", members=["n3"]), table, sidecar)
+    assert named.title == "Writes are slow."
