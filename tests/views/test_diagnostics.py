@@ -509,4 +509,4 @@ def test_a_plain_port_fails_no_check_and_its_hint_fits_the_place(is_in_pod):
     found = checks(table(), urls=["http://10.0.0.1:19641"], is_server_secured=True, is_in_pod=is_in_pod)
     check = found["sidecar port"]
     assert check.ok is None
-    assert ("NetworkPolicy" in check.hint, "setup --tls" in check.hint) == (is_in_pod, not is_in_pod)
+    assert ("setup-pods" in check.hint, "setup --tls" in check.hint) == (is_in_pod, not is_in_pod)

@@ -135,8 +135,8 @@ There, a name resolves only while its pod runs. If other names resolve, the DNS 
 """
 SCALED_DOWN: Final = Cause(
     "scaled_down",
-    "If you have scaled down, remove {member} from Raft: for {one}, {remove_peer}. Otherwise, find out why "
-    "Kubernetes does not run {it}.",
+    "Check whether the StatefulSet was scaled down. If so, remove {member} from Raft: for {one}, "
+    "{remove_peer}. Otherwise, find out why Kubernetes does not run {it}.",
     "{member} {is} probably not running, and still {has} a vote.",
 )
 """The cause for the pods with the highest numbers. A StatefulSet deletes those when it shrinks."""

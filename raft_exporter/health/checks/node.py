@@ -523,7 +523,7 @@ _IF_IT_WORKED: Final = (
 OF_LOGIN: Final[dict[LoginFailure | None, Cause]] = {
     LoginFailure.NO_ROLE: Cause(
         "no_role",
-        f"Create the role and its policy: raft-exporter setup-pods prints the commands. {_IF_IT_WORKED}",
+        f"Create the role and its policy, with the commands that setup-pods prints. {_IF_IT_WORKED}",
         "The sidecars' login role does not exist.",
     ),
     LoginFailure.REFUSED: Cause(

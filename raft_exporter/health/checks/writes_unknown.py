@@ -70,7 +70,8 @@ _REFUSED_BY_ALL: Final = Cause(
     "All servers reject the sidecars' token, so no sidecar can check them.",
 )
 _OF_LOGIN: Final = {
-    failure: replace(cause, step=f"Try a write. {cause.step}") for failure, cause in OF_LOGIN.items()
+    failure: replace(cause, step=f"Try a write. Then {cause.step[0].lower()}{cause.step[1:]}")
+    for failure, cause in OF_LOGIN.items()
 }
 _CERTIFICATE_EXPIRED: Final = Cause(
     "sidecar_certificate_expired",
