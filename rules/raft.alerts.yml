@@ -259,7 +259,7 @@ groups:
       raft_url: ""
     annotations:
       summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Prometheus can't scrape the sidecar on {{or $labels.raft_member $labels.instance}}."
-      description: "Check that it is running at {{$labels.instance}}.{{with $labels.namespace}} In Kubernetes, run kubectl get pods -n {{.}} first.{{end}} With TLS, run raft-exporter doctor there: its certificate may have expired."
+      description: "Check that it is running at {{$labels.instance}}. In Kubernetes, run kubectl describe pod. With TLS, run raft-exporter doctor there: its certificate may have expired."
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 

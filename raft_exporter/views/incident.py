@@ -227,7 +227,7 @@ def _impact(
 def _without_page(starts: Mapping[str, Sequence[Event]], start: float, end: float) -> str:
     """Return the sentence for an outage without a recorded page. Prometheus can page without a sidecar."""
     if all(any(start - MAX_GAP <= each.at <= end + SAME for each in own) for own in starts.values()):
-        return "No sidecar ran during all of it, so this report can't tell whether it paged."
+        return "Each sidecar started in that time, so this report can't tell whether it paged."
     return "No alert about it was due to page."
 
 

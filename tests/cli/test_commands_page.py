@@ -42,7 +42,7 @@ def test_each_option_reads_its_documented_environment_variable(monkeypatch: pyte
 def test_the_environment_variables_set_the_options_of_run(monkeypatch: pytest.MonkeyPatch) -> None:
     flags = re.findall(r"^\| `(--[a-z-]+)[ `]", SECTIONS["run"], re.MULTILINE)
     variables = {flag[2:].replace("-", "_"): variable("run", flag) for flag in flags}
-    assert variables.keys() == {"config", *FLAGS}
+    assert variables.keys() == {"config", "secret_dir", *FLAGS}
     values = dict.fromkeys(variables, "x") | {"log_level": "debug", "log_format": "json"}
     values |= {"system": "dkron", "probe_port": "tcp", "write_probe": "true"}
     received: dict[str, object] = {}
@@ -60,6 +60,6 @@ def test_the_environment_variables_set_the_options_of_run(monkeypatch: pytest.Mo
     assert received.pop("write_probe") is True
     del values["write_probe"]
     assert received == {
-        name: (value,) if name in multiple else Path(value) if name == "config" else value
+        name: (value,) if name in multiple else Path(value) if name in {"config", "secret_dir"} else value
         for name, value in values.items()
     }

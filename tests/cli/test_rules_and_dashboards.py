@@ -69,7 +69,7 @@ def test_alerts_only_leaves_out_the_recording_rules():
     groups = yaml.safe_load(printed("rules", "--alerts-only"))["groups"]
     alerts = [rule.source for rule in rulebook.ALERTS.values()]
     assert [rule for group in groups for rule in group["rules"]] == alerts
-    assert len(alerts) == len(rulebook.RULES) - 3
+    assert len(alerts) == len(rulebook.RULES) - 5
 
 
 @pytest.mark.parametrize(

@@ -110,7 +110,7 @@ def texts(value):
 
 
 def test_every_command_is_tested():
-    assert set(names(main)) == COMMANDS.keys() | OTHERS | OF_SYSTEMD | {"setup"}
+    assert set(names(main)) == COMMANDS.keys() | OTHERS | OF_SYSTEMD | {"setup", "setup-pods"}
 
 
 @pytest.mark.parametrize("name", COMMANDS)

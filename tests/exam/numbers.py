@@ -23,6 +23,9 @@ NOT_COMPARED = {
     "It is a verdict, which the other rules judge.": (
         "raft_cluster_alert",
         "raft_cluster_alone",
+        "raft_cluster_acceptance",
+        "raft_cluster_empty",
+        "raft_cluster_identity",
         "raft_cluster_effect",
         "raft_cluster_repair",
         "raft_cluster_failure_tolerance",

@@ -27,8 +27,11 @@ ON_NO_PANEL = {
     "raft_peer_override_active",
     "raft_peer_abandoned",  # and the step for such a member
     "raft_node_cluster_info",  # it is for queries that compare clusters
-    "raft_cluster_share",  # these four are for the alert rules
+    "raft_cluster_share",  # these seven are for the alert rules
     "raft_cluster_alone",
+    "raft_cluster_acceptance",
+    "raft_cluster_empty",
+    "raft_cluster_identity",
     "raft_cluster_repair",
     "raft_cluster_leader_term",
     "raft_exporter_certificate_expiry_timestamp_seconds",  # its ticket is in the list of problems

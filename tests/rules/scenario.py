@@ -247,8 +247,5 @@ def sidecar_down(node, name="", **more):
     summary = f"Prometheus can't scrape the sidecar on {name or node}."
     labels = {"peer": node, "instance": f"{node}:19641", "job": "raft"} | more
     expired = "With TLS, run raft-exporter doctor there: its certificate may have expired."
-    pods = (
-        f"In Kubernetes, run kubectl get pods -n {more['namespace']} first. " if "namespace" in more else ""
-    )
-    step = f"Check that it is running at {node}:19641. {pods}{expired}"
+    step = f"Check that it is running at {node}:19641. In Kubernetes, run kubectl describe pod. {expired}"
     return other("RaftExporterDown", summary, step, **labels)

@@ -135,13 +135,6 @@ def test_a_sidecar_that_is_down_opens_no_tickets_about_the_others(run):
     run(scenario)
 
 
-def test_the_ticket_for_a_sidecar_in_a_namespace_leads_to_its_pod(run):
-    scenario = Scenario()
-    scenario.cluster(namespace="shop").stop("n2", range(60, NEVER))
-    scenario.fires(300, "RaftExporterDown", sidecar_down("n2", namespace="shop", place="shop/orders"))
-    run(scenario)
-
-
 def test_a_sidecar_that_never_answered_is_named_by_its_pod(run):
     scenario = Scenario(step=60)
     scenario.cluster(pod="vault-{node}").stop("n2", range(NEVER))

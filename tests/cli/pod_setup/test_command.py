@@ -196,3 +196,8 @@ def test_only_a_run_that_adds_the_secret_asks_for_new_pods(setup):
     setup(setup.texts()["merged-values.yaml"], "--new-secret")
     assert "Replace the pods" not in setup.output
     assert "needs no new pod" in setup.output
+
+
+@pytest.mark.parametrize("values", ['server: {ha: "\\e[31m"}', '{"\\e[31m": {"\\e[31m": 1, "\\e[31m": 2}}'])
+def test_a_control_character_of_the_values_does_not_reach_the_terminal(setup, values):
+    assert "\x1b" not in setup.failure(values)

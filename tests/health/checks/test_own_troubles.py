@@ -158,7 +158,7 @@ def test_a_login_that_fails_asks_for_no_new_token(failure, title, step):
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
     page = sidecars.run(70)["n1"].health.exported.series["writes_unknown", ""].problem
-    assert names_all(f"{page.title} {page.step}", title, f"Try a write. {step}")
+    assert names_all(f"{page.title} {page.step}", title, f"Try a write. Then {step.lower()}")
 
 
 def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():
