@@ -49,6 +49,7 @@ STEPS = {
     "moved": ("the operator can't restore the address", "As a last resort"),
     "removed": ("the server itself reports its removal, and the quorum stays", ALLOWED),
     "replaced": ("the operator knows that the host is gone", "is gone for good. If so"),
+    "scaled_down": ("the operator knows of the scale-down", "was scaled down. If so"),
     "full_disk": ("it confirms no writes", "a server that then stores nothing"),
     "disk_full": ("it confirms no writes", "a server that then stores nothing"),
     "disk_was_full": ("its own sidecar sees that it confirms no writes", "If that continues"),
