@@ -8,6 +8,7 @@ from typing import Final
 import yaml
 
 from raft_exporter.cluster.evidence import (
+    ClusterIdentity,
     Configuration,
     Evidence,
     HeartbeatFailed,
@@ -119,6 +120,7 @@ class SyntheticCluster:
             leader_address=_SERVERS[0].address,
             last_contact=None if leads else 0.05,
         )
+        yield ClusterIdentity(("the-data",))
         for peer in NODES[1:] if leads else ():
             if self._down and peer == VICTIM:
                 yield HeartbeatFailed(peer=peer)
