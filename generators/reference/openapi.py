@@ -308,7 +308,8 @@ def _schemas() -> _Json:
     named["ReportDocument"]["properties"]["overrides"] = overrides
     wanted = named["WantedOverride"]["properties"]
     wanted |= {"state": {"type": "string", "enum": list(FORCED)}, "reason": _TEXT, "author": _TEXT}
-    named["WantedAcceptance"]["properties"] |= {"reason": _TEXT, "author": _TEXT}
+    optional_text = {"anyOf": [_TEXT, {"type": "string", "maxLength": 0}]}
+    named["WantedAcceptance"]["properties"] |= {"reason": optional_text, "author": _TEXT}
     both = {name: {"const": True} for name in ("announce", "volume")}
     named["WantedAcceptance"]["not"] = {"properties": both, "required": [*both]}
     return named
