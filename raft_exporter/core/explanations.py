@@ -38,6 +38,8 @@ _USUAL: Final = {
 }
 """The cause of each fault, unless a sidecar sees a more precise one."""
 _UNREACHABLE: Final = Cause(NETWORK_OR_POWER.name, NETWORK_OR_POWER.step, causes.HOST_SILENT.summary)
+_RESENT_WITHIN: Final = 60
+"""Seconds that TCP can take to resend the packets of a handshake."""
 
 type ByCause = Mapping[Cause, list[str]]
 
@@ -82,18 +84,16 @@ def explanation_of(problem: PresentProblem, moment: ClusterMoment, inputs: Check
 def with_lost_packets(
     finding: Finding, problem: PresentProblem, second: Second, inputs: CheckInput
 ) -> Finding:
-    """Return a finding that names the host that may be losing large packets, if that explains the problem.
-
-    The suspicion outlasts its sign, because TCP can take a minute to resend the packets of a handshake.
-    """
+    """Return a finding that names the host that may be losing large packets, if that explains the problem."""
     moment, past = second.moment, second.past
-    host = next((each for each in moment.sights if past.of(Symptom.LOSES_PACKETS, each).calm < 60), None)
+    suspects = (each for each in moment.sights if past.of(Symptom.LOSES_PACKETS, each).calm < _RESENT_WITHIN)
+    host = next(suspects, None)
     is_symptom = all(
         cause_of(peer, moment) in large_packets.SYMPTOMS or peer == host for peer in moment.faults
     )
     if host is None or not is_symptom or problem.subject not in {WRITES, RISK, *moment.faults}:
         return finding
-    silent = [peer for peer in moment.sights if past.of(Topic.OUT, peer).calm < 60]
+    silent = [peer for peer in moment.sights if past.of(Topic.OUT, peer).calm < _RESENT_WITHIN]
     return large_packets.described(inputs, host, silent, past.now).explained(problem.check, finding)
 
 

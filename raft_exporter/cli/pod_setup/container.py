@@ -104,7 +104,9 @@ class SidecarContainer:
 
     def _choose_write_probe(self, release: Release, plan: ChartPlan) -> None:
         """A sidecar that exists gets the probe only on request, because its token may lack the permission."""
-        wanted = self.is_new or None if release.write_probe is None else release.write_probe
+        wanted = release.write_probe
+        if wanted is None and self.is_new:
+            wanted = True
         if wanted is not None:
             self.spec.set("args", [each for each in self.spec.texts("args") if each != "--write-probe"])
             self.set_variable(_WRITE_PROBE, str(wanted).lower())

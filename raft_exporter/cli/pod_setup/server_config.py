@@ -62,8 +62,11 @@ def _settings(text: str) -> Iterator[ServerSetting]:
     blocks: list[str] = []
     """The open braces. That of a whole JSON document, or of an item in a list, has no name."""
     words: list[str] = []
-    is_value = False
+    is_value, last_end = False, 0
     for token in _TOKEN.finditer(text):
+        _, line_break, indent = text[last_end : token.start()].rpartition("\n")
+        is_first_of_line = bool(line_break or last_end == 0) and not indent.strip()
+        last_end = token.end()
         around = tuple(filter(None, blocks[:3]))
         if token[0] == "{":
             blocks.append(words[0] if words else "")
@@ -78,5 +81,4 @@ def _settings(text: str) -> Iterator[ServerSetting]:
             yield ServerSetting(around, words[0], token[0].strip('"'), token.end())
             words, is_value = [], False
         elif token["word"] and not token[0].startswith("{{"):
-            is_first_of_line = not text[max(text.rfind("\n", 0, token.start()), 0) : token.start()].strip()
             words = [*([] if is_first_of_line else words[:1]), token[0].strip('"')]

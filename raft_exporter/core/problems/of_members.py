@@ -66,7 +66,7 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 
 def _isolations(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
-    """Without Prometheus, this ticket is all that a sidecar can prove if the other hosts have gone silent."""
+    """Yield a ticket for each node that is cut off. One sidecar can't prove that the quorum is lost."""
     if moment.writes.work is Work.BLOCKED and Sight.UNREACHABLE in moment.sights.values():
         is_due = min(past.of(topic).lasted for topic in (Topic.UNPROVEN, Work.BLOCKED)) >= _ISOLATION_WAIT
         for node in moment.witnesses.seen:
