@@ -13,7 +13,7 @@ from raft_exporter.health.checks.check import HealthCheck, Severity, Subject
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 
 EVALUATION_INTERVAL: Final = 5
@@ -33,13 +33,16 @@ _FINDS_AGAIN: Final = 120.0
 _UNSEEN_RANGE: Final = 180.0
 """Seconds for which the alert about a node stays after its sidecar was last recorded as unseen."""
 _COVERED_BY: Final = {
-    "RaftQuorumAtRisk": {"RaftTwoClusters", "RaftDataLost"},
-    "RaftVotersMissing": {"RaftTwoClusters", "RaftDataLost"},
     "RaftNodeIsolated": {"RaftQuorumLost", "RaftNoLeader", "RaftQuorumAtRisk"},
-    "RaftSourceDown": {"RaftWritesUnknown"},
-    **{name: {"RaftWritesUnknown", "RaftDataLost"} for name in ("RaftTokenRefused", "RaftStateUnknown")},
+    **{name: {"RaftWritesUnknown"} for name in ("RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown")},
 }
-"""The alerts beside which each alert does not begin."""
+"""The firing alerts beside which each alert does not begin."""
+_COVERED_BY_SERIES: Final = {
+    **{name: {TWO_CLUSTERS, DATA_LOST} for name in ("RaftQuorumAtRisk", "RaftVotersMissing")},
+    "RaftWritesUnknown": {QUORUM_LOST, DATA_LOST},
+    **{name: {DATA_LOST} for name in ("RaftTokenRefused", "RaftStateUnknown")},
+}
+"""The same for checks whose series the rule reads. The cover ends with the series, before its alert."""
 
 
 @dataclass
@@ -90,7 +93,7 @@ class Prometheus:
             self._record(now)
         matching = self._kept(severity, now) | self._matching(severity, now)
         for labels, series in sorted(matching.items(), key=lambda each: importance((each[1].check, ""))):
-            if self._is_covered(labels):
+            if self._is_covered(labels, now):
                 continue
             if not self._fires(labels):
                 self._latest[labels] = RaisedAlert(BY_NAME[series.check], labels, series.texts, now)
@@ -144,15 +147,26 @@ class Prometheus:
             if self._fires(labels) and is_unseen(alert)
         }
 
-    def _is_covered(self, labels: Labels) -> bool:
+    def _is_covered(self, labels: Labels, now: float) -> bool:
         firing = {each.alertname for each in self._latest if self._fires(each)}
         if labels.alertname in firing:
             return False
-        if labels.alertname == WRITES_UNKNOWN.alert:
-            present = (each for target in self._targets.values() for each in target.weights.items())
-            covering = QUORUM_LOST.name, DATA_LOST.name
-            return any(series.check in covering and weight > 1 for series, weight in present)
-        return not firing.isdisjoint(_COVERED_BY.get(labels.alertname, ()))
+        return not firing.isdisjoint(_COVERED_BY.get(labels.alertname, ())) or any(
+            self._covers(check, now) for check in _COVERED_BY_SERIES.get(labels.alertname, ())
+        )
+
+    def _covers(self, check: HealthCheck, now: float) -> bool:
+        """Return whether a series of a check is high enough, and new enough, to cover other alerts."""
+        return any(
+            (weight > 1 if check is QUORUM_LOST else weight >= _CONFIRMED)
+            and (
+                now - at < _RANGE[check.severity]
+                if check is TWO_CLUSTERS
+                else series in self._targets[node].weights
+            )
+            for (node, series), (at, weight) in self._samples.items()
+            if series.check == check.name
+        )
 
     def _fires(self, labels: Labels) -> bool:
         return labels in self._latest and self._latest[labels].ended == inf
