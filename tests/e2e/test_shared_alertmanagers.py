@@ -21,6 +21,8 @@ SPEED = 2
 PATIENCE = 240.0
 DURATIONS = range(41, 68, 3)
 """Seconds of each incident. They end all over the second ``group_interval``, which lasts from 36 to 71 s."""
+FULL_EXCHANGE = f"--cluster.pushpull-interval={5 / SPEED}s"
+"""The flag that docs/alerting.md asks for. Without it, gossip misses the third peer now and then."""
 HASTY = {"matchers": ["alertname = Hasty"], "receiver": "hasty", "group_wait": "1s", "group_interval": "10s"}
 """A route whose interval is shorter than the wait of a peer. It shows that the test can see the fault."""
 ALERTS = {
@@ -58,11 +60,11 @@ def is_idle(address):
     return "alertmanager_dispatcher_aggregation_groups 0" in metrics.splitlines()
 
 
-@pytest.mark.parametrize("count", [2, 3])
-def test_each_incident_is_sent_once_and_resolved_once(home, count):
+@pytest.mark.parametrize(("count", "flags"), [(2, []), (3, [FULL_EXCHANGE])], ids=["pair", "three"])
+def test_each_incident_is_sent_once_and_resolved_once(home, count, flags):
     with Receiver() as receiver:
         timeout = f"--cluster.peer-timeout={PEER_TIMEOUT / SPEED}s"
-        peers, alerts = start_alertmanagers(home, company(receiver.url), count, timeout), incidents()
+        peers, alerts = start_alertmanagers(home, company(receiver.url), count, timeout, *flags), incidents()
         for address in peers:
             requests.post(f"http://{address}/api/v2/alerts", json=alerts, timeout=30).raise_for_status()
         until("a notification", lambda: receiver.notifications, PATIENCE)
