@@ -129,21 +129,23 @@ _OWN_CONDITIONS: Final = {
 
 _SPLIT: Final = 'ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""}'
 _TWO_CLUSTERS: Final = f'last_over_time(raft_cluster_alert{{raft_check="two_clusters"}}[{PAGE_RANGE}s]) >= 2'
+_DATA_LOST: Final = 'raft_cluster_alert{raft_check="data_lost"} >= 2'
 _DATA_MISSING: Final = "raft:data_missing >= 2"
-_DATA_LOST: Final = f'raft_cluster_alert{{raft_check="data_lost"}} >= 2 or {_DATA_MISSING}'
+_DATA_WAS_MISSING: Final = f"max_over_time(raft:data_missing[{TICKET_RANGE}s]) >= 2"
+"""Tickets wait longer, because the sidecars still hold the series of what was repaired just before."""
 _UNKNOWN: Final = 'ALERTS{alertname="RaftWritesUnknown", alertstate="firing"}'
 _COVERED_BY: Final = {
-    QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST),
-    VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST),
+    QUORUM_AT_RISK: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST, _DATA_MISSING),
+    VOTERS_MISSING: (_TWO_CLUSTERS, _SPLIT, _DATA_LOST, _DATA_WAS_MISSING),
     # The alert RaftQuorumLost can outlast its problem until a sidecar can judge, and would hide a new step.
-    WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT, _DATA_LOST),
+    WRITES_UNKNOWN: ('raft_cluster_alert{raft_check="quorum_lost"} > 1', _SPLIT, _DATA_LOST, _DATA_MISSING),
     NODE_ISOLATED: (
         'ALERTS{alertname=~"RaftQuorumLost|RaftNoLeader|RaftQuorumAtRisk", alertstate="firing"}',
     ),
-    SOURCE_DOWN: (_UNKNOWN, _DATA_MISSING),
-    NODE_REMOVED: (_DATA_MISSING,),
-    TOKEN_REFUSED: (_UNKNOWN, _SPLIT, _DATA_LOST),
-    STATE_UNKNOWN: (_UNKNOWN, _SPLIT, _DATA_LOST),
+    SOURCE_DOWN: (_UNKNOWN, _DATA_WAS_MISSING),
+    NODE_REMOVED: (_DATA_WAS_MISSING,),
+    TOKEN_REFUSED: (_UNKNOWN, _SPLIT, _DATA_LOST, _DATA_WAS_MISSING),
+    STATE_UNKNOWN: (_UNKNOWN, _SPLIT, _DATA_LOST, _DATA_WAS_MISSING),
 }
 """The alerts that cover that of a check, although its sidecar can't know that they fire.
 

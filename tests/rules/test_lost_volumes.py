@@ -59,6 +59,17 @@ def test_empty_servers_page_and_then_the_new_data_until_a_person_accepts_it(slow
     run(slow)
 
 
+def test_only_a_fault_that_outlasts_the_loss_gets_its_ticket(slow, run):
+    """A sidecar holds the series of a repaired fault for a minute."""
+    _, new = wiped(slow)
+    new.report("token_refused", "n1", n1={INITIALIZED + 90: 1, ACCEPTED + 60: 0})
+    new.report("source_down", "n3", n3={INITIALIZED + 90: 1})
+    new.set("n2", "raft_cluster_acceptance", {ACCEPTED: 0})
+    slow.query(ACCEPTED + 300, 'count_over_time(ALERTS{alertname="RaftTokenRefused"}[1h])', {})
+    slow.query(ACCEPTED + 210, 'count(ALERTS{alertname="RaftSourceDown"})', {"{}": 1})
+    run(slow)
+
+
 def test_the_first_steps_are_the_volumes(slow, run):
     wiped(slow)
     for at, alert in ((BACK + 60, EMPTY), (INITIALIZED + 60, DATA_LOST)):

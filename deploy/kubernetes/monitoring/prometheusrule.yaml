@@ -1164,7 +1164,7 @@ spec:
               (raft_cluster_alert{raft_check="voters_missing"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="voters_missing"}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
+            unless on (cluster, namespace) ((last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2 or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftVotersMissing", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1539,7 +1539,7 @@ spec:
               (raft_cluster_alert{raft_check="node_removed"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="node_removed"}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
+            unless on (cluster, namespace) ((max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftNotInConfiguration", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1805,7 +1805,7 @@ spec:
               (raft_cluster_alert{raft_check="source_down", raft_peer!=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer!=""}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
           )
         )
         or
@@ -1825,7 +1825,7 @@ spec:
               (raft_cluster_alert{raft_check="source_down", raft_peer=""} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="source_down", raft_peer=""}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftSourceDown", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -1875,7 +1875,7 @@ spec:
               (raft_cluster_alert{raft_check="token_refused"} >= 2 and time() - timestamp(raft_cluster_alert{raft_check="token_refused"}) < 75)
             )
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftTokenRefused", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
@@ -2012,7 +2012,7 @@ spec:
             # If a sidecar is down, the others miss its reports. Its own alert names the host to repair.
             unless on (cluster, namespace) ALERTS{alertname="RaftExporterDown"}
             # It does not begin beside an alert that its sidecar can't know of.
-            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or raft:data_missing >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
+            unless on (cluster, namespace) ((ALERTS{alertname="RaftWritesUnknown", alertstate="firing"} or ALERTS{alertname="RaftSplitBrain", alertstate="firing", term=""} or raft_cluster_alert{raft_check="data_lost"} >= 2 or max_over_time(raft:data_missing[180s]) >= 2) unless on (cluster, namespace) ALERTS{alertname="RaftStateUnknown", alertstate="firing"})
           )
         )
         # A lost scrape is no repair. A 0 from a sidecar that can judge is one.
