@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raft_exporter import config as configuration
 from raft_exporter.config import Config
 from raft_exporter.config.addresses import parse_listen_address
-from raft_exporter.config.schema import DEFAULT_LISTEN, TlsConfig
+from raft_exporter.config.schema import DEFAULT_LISTEN, DEFAULT_PORT, TlsConfig
 from raft_exporter.config.secret_dir import POD_SECRET_DIR, with_secret_dir
 from raft_exporter.runtime.errors import ClientError, ConfigError, StartError
 from raft_exporter.runtime.secret import Secret, secret_lines
@@ -18,7 +18,7 @@ from raft_exporter.runtime.this_host import is_local_url
 from raft_exporter.runtime.units import PLAIN, Unit, units
 from raft_exporter.web.client import Credentials, SidecarClient
 
-USUAL_PORTS: Final[Sequence[int]] = range(19641, 19741)
+USUAL_PORTS: Final[Sequence[int]] = range(DEFAULT_PORT, DEFAULT_PORT + 100)
 """The ports for sidecars. ``setup`` gives each new sidecar the first one that is free."""
 _LAST: Final = 1 << 16
 

@@ -7,10 +7,10 @@ from typing import Any, Final
 import click
 import yaml
 
+from raft_exporter.cluster.addresses import is_dns_label
 from raft_exporter.runtime.text import shown
 
 # https://kubernetes.io/docs/concepts/overview/working-with-objects/ (labels, names)
-_DNS_LABEL: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 _LABEL_PART: Final = r"[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?"
 _LABEL: Final = re.compile(rf"([a-z0-9]([-a-z0-9.]{{0,251}}[a-z0-9])?/)?{_LABEL_PART}=({_LABEL_PART})?")
 
@@ -41,11 +41,6 @@ def metadata_options[F: Callable[..., Any]](command: F) -> F:
     """Add the options ``--namespace`` and ``--label``."""
     command = label_option("Label of the resources. Repeatable.")(command)
     return click.option("--namespace", callback=dns_label, help="Namespace of the resources.")(command)
-
-
-def is_dns_label(text: str) -> bool:
-    """Return whether a text can be the name of a namespace, a release or a Secret."""
-    return _DNS_LABEL.fullmatch(text) is not None
 
 
 def dns_label(_: click.Context, option: click.Parameter, text: str | None) -> str | None:

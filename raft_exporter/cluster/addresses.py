@@ -10,6 +10,12 @@ from raft_exporter.cluster.evidence import Server
 
 _HOST_AND_PORT: Final = re.compile(r"(?:\[[^\[\]]+\]|[A-Za-z0-9_.-]+):(?P<port>[1-9][0-9]{0,4})")
 _MAX_PORT: Final = 65_535
+_DNS_LABEL: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
+
+
+def is_dns_label(text: str) -> bool:
+    """Return whether a text can name a pod, a namespace, a release or a Secret. It needs no quotes."""
+    return _DNS_LABEL.fullmatch(text) is not None
 
 
 def is_portless(address: str) -> bool:

@@ -20,7 +20,8 @@ from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.unix_socket import SOCKET
 
 DEFAULT_OBSERVER_SOCKET = "unix:/run/raft-exporter/observer.sock"
-DEFAULT_LISTEN = ":19641"
+DEFAULT_PORT: Final = 19641
+DEFAULT_LISTEN = f":{DEFAULT_PORT}"
 _CHECK: Final = "the name of a health check or of its alert"
 
 
@@ -425,7 +426,7 @@ class ReportsConfig(Struct, frozen=True):
             description="Address of the other sidecars. {host} is the host of each member's Raft address. "
             "'/sd' returns the same addresses to Prometheus."
         ),
-    ] = "http://{host}:19641"
+    ] = f"http://{{host}}:{DEFAULT_PORT}"
     sidecars: Annotated[
         tuple[SidecarConfig, ...],
         Meta(description="Sidecars with a different address."),

@@ -7,7 +7,6 @@ from typing import Final
 from raft_exporter.cli.pod_setup.container import (
     CPU_REQUEST,
     NAME,
-    PORT,
     PORT_NAME,
     RESTART_LOOP,
     SidecarContainer,
@@ -16,6 +15,7 @@ from raft_exporter.cli.pod_setup.container import (
 from raft_exporter.cli.pod_setup.release import POLICY_FILE, ChartPlan, Release
 from raft_exporter.cli.pod_setup.resources import SIDECAR_FILES
 from raft_exporter.cli.pod_setup.values import Values
+from raft_exporter.config.schema import DEFAULT_PORT
 from raft_exporter.config.secret_dir import POD_SECRET_DIR
 
 _CA_DIR: Final = "/consul/tls/ca"
@@ -40,7 +40,9 @@ def add_sidecar(values: Values, release: Release) -> ChartPlan:
     elif release.write_probe:
         plan.access.append(f"consul acl policy update -name {NAME} -rules {_policy(release)}")
     if values.is_on("server.exposeGossipAndRPCPorts"):  # the members' addresses are then those of their hosts
-        sidecar.spec.put("ports", {"name": PORT_NAME, "containerPort": PORT, "hostPort": PORT})
+        sidecar.spec.put(
+            "ports", {"name": PORT_NAME, "containerPort": DEFAULT_PORT, "hostPort": DEFAULT_PORT}
+        )
     if values.has("server.resources") and values.tree["server"]["resources"] is None:
         # Without the two nulls, the chart's default limits would return.
         values.set("server.resources", {"requests": {"cpu": CPU_REQUEST, "memory": None}, "limits": None})

@@ -2,13 +2,13 @@
 
 from typing import Final
 
-from raft_exporter.cli.kubernetes import is_dns_label
 from raft_exporter.cli.pod_setup.release import POD_LABEL, ChartPlan, Release
 from raft_exporter.cli.pod_setup.values import Values
+from raft_exporter.cluster.addresses import is_dns_label
+from raft_exporter.config.schema import DEFAULT_PORT
 from raft_exporter.config.secret_dir import CONFIG_FILE, POD_SECRET_DIR
 
 NAME: Final = "raft-exporter"
-PORT: Final = 19641
 PORT_NAME: Final = "raft-https"
 """A plain port has another name. So during a conversion, each pod is scraped by the right PodMonitor."""
 RESTART_LOOP: Final = (
@@ -100,7 +100,7 @@ class SidecarContainer:
         if port := self.spec.named("ports", NAME):
             port.set("name", PORT_NAME)
         elif self.spec.named("ports", PORT_NAME) is None:
-            self.spec.append("ports", {"name": PORT_NAME, "containerPort": PORT})
+            self.spec.append("ports", {"name": PORT_NAME, "containerPort": DEFAULT_PORT})
 
     def _choose_write_probe(self, release: Release, plan: ChartPlan) -> None:
         """A sidecar that exists gets the probe only on request, because its token may lack the permission."""

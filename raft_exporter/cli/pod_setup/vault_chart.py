@@ -5,10 +5,11 @@ import shlex
 from typing import Final
 
 from raft_exporter.cli.pod_setup import vault_tls
-from raft_exporter.cli.pod_setup.container import CPU_REQUEST, NAME, PORT, SidecarContainer, cluster_name
+from raft_exporter.cli.pod_setup.container import CPU_REQUEST, NAME, SidecarContainer, cluster_name
 from raft_exporter.cli.pod_setup.release import POD_LABEL, POLICY_FILE, ChartPlan, Release
 from raft_exporter.cli.pod_setup.server_config import ServerConfig
 from raft_exporter.cli.pod_setup.values import Values
+from raft_exporter.config.schema import DEFAULT_PORT
 from raft_exporter.config.secret_dir import POD_SECRET_DIR
 
 READINESS_PATH: Final = "/v1/sys/health?standbyok=true&perfstandbyok=true&drsecondarycode=200"
@@ -34,7 +35,7 @@ service_registration "kubernetes" {{}}
 """The settings that the charts use if the values have no configuration."""
 _ON_ALL_ADDRESSES: Final = re.compile(r"(\[::\]|0\.0\.0\.0|):8200")
 _ON_LOOPBACK: Final = re.compile(r"(127\.0\.0\.1|localhost):8200")
-_STATSD: Final = f"127.0.0.1:{PORT}"
+_STATSD: Final = f"127.0.0.1:{DEFAULT_PORT}"
 """The pod's own statsd agent may have the usual port."""
 
 
@@ -180,8 +181,8 @@ def _allow_port(values: Values, plan: ChartPlan) -> None:
     rules = {ingress: {"from": [anywhere]}} | ({egress: {"to": [pods]}} if values.mappings(egress) else {})
     for key, rule in rules.items():
         ports = (port.text("port") for each in values.mappings(key) for port in each.mappings("ports"))
-        if str(PORT) not in ports:
-            values.append(key, rule | {"ports": [{"port": PORT}]})
+        if str(DEFAULT_PORT) not in ports:
+            values.append(key, rule | {"ports": [{"port": DEFAULT_PORT}]})
 
 
 def _role(values: Values, release: Release, plan: ChartPlan, full_name: str) -> list[str]:

@@ -5,10 +5,9 @@ does what the advice says. The choice needs no access to the Kubernetes API: the
 namespace, and each member's host name is the name of its pod.
 """
 
-import re
 from typing import Final
 
-from raft_exporter.cluster.addresses import host_of, ip_of
+from raft_exporter.cluster.addresses import host_of, ip_of, is_dns_label
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
 from raft_exporter.health.checks import causes
@@ -42,8 +41,6 @@ _POD_MAY_BE_GONE: Final = {
 """
 _SERVER_EXITS: Final = {causes.REFUSED.name, causes.CRASHES.name, causes.PROXY.name, causes.API_CLOSED.name}
 
-_NAME: Final = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
-"""A valid name of a pod or a namespace. It needs no quotes in a shell."""
 _STEP_LENGTH: Final = 336
 """The length in characters up to which an alert's advice always fits into the two labels that carry it.
 
@@ -58,7 +55,7 @@ def with_pod_command(step: str, problem: Problem, state: ClusterState, sidecar: 
     Outside of a pod, the step is returned unchanged.
     """
     pod = _pod_of(problem, state, sidecar)
-    if problem.check is TEST_ALERT or not (_NAME.fullmatch(pod) and _NAME.fullmatch(sidecar.namespace)):
+    if problem.check is TEST_ALERT or not (is_dns_label(pod) and is_dns_label(sidecar.namespace)):
         return step
     template = _template(problem, sidecar)
     command = template.format(pod=pod, namespace=sidecar.namespace, unseal=sidecar.profile.unseal_command)
