@@ -2,7 +2,7 @@
 
 from lab.delivery.exports import Post, Scrape, Series, Texts
 from raft_exporter.core.core import Core
-from raft_exporter.core.series import repair_of, witness_of
+from raft_exporter.core.series import repair_of, sent_directly, witness_of
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.views.problem_labels import LOOKBACK, short
 from raft_exporter.web.alertmanager import MARGIN_SECONDS
@@ -44,13 +44,11 @@ class Shadow:
 
     def direct(self, time):
         second, posts = self.core.second, []
-        for each in self.core.series.values():
-            is_sure = each.level is not None and each.level > Witness.ALONE
-            if is_sure or (each.level and second.moment.is_only_sidecar):
-                alert, labels = each.alert, _labels(each)
-                held = alert.stays_for(second.now) + alert.opened.check.delivery.keep_firing
-                span = time - (second.now - alert.since), time + (held if is_sure else 0.0) + MARGIN_SECONDS
-                posts.append(Post(time, labels.labels, labels.texts, *span))
+        for each in sent_directly(self.core.series.values(), second):
+            alert, labels = each.alert, _labels(each)
+            held = alert.stays_for(second.now) + alert.opened.check.delivery.keep_firing
+            span = time - (second.now - alert.since), time + held + MARGIN_SECONDS
+            posts.append(Post(time, labels.labels, labels.texts, *span))
         return posts
 
 

@@ -5,7 +5,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.quorum import majority
-from raft_exporter.core.faults import LOST, Kind
+from raft_exporter.core.faults import Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Sight, Symptom
 from raft_exporter.core.past import Topic
@@ -101,7 +101,7 @@ def _by_cause(peers: Collection[str], moment: ClusterMoment, inputs: CheckInput)
     """Return the faulty members by their cause, without those that only a failed link affects."""
     found: dict[Cause, list[str]] = {}
     for peer in sorted(peers, key=inputs.name):
-        if not moment.is_behind_link(peer):
+        if not moment.faults[peer].is_behind_link:
             found.setdefault(cause_of(peer, moment), []).append(peer)
     return found
 
@@ -144,7 +144,7 @@ def _with_links(finding: Finding, moment: ClusterMoment, inputs: CheckInput, las
 
 def _lost_quorum(moment: ClusterMoment, inputs: CheckInput) -> Finding:
     voters = moment.witnesses.voters
-    lost = [peer for peer in voters if peer in moment.faults and moment.faults[peer].kind in LOST]
+    lost = [peer for peer in voters if peer in moment.faults and moment.faults[peer].is_lost]
     finding = _of_members(_by_cause(lost, moment, inputs), inputs, quorum.WITHOUT_QUORUM, quorum.LAST_RESORT)
     needed, left = majority(len(voters)), len(voters) - len(lost)
     count = quorum.count_of(needed, len(voters), left)

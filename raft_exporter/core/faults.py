@@ -4,8 +4,10 @@ from collections.abc import Iterable, Mapping
 from enum import StrEnum, auto
 from typing import Final, NamedTuple
 
+from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.core.observation import UNNAMED, Crashes, Entries, Position, SeenMember, Sight, Symptom
 from raft_exporter.core.witnesses import Witnesses, most_common
+from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
 
 
 class Kind(StrEnum):
@@ -29,17 +31,30 @@ class Kind(StrEnum):
     """It works at present, but keeps going offline."""
 
 
+STOPPED: Final = frozenset({Kind.DOWN, Kind.GONE})
+"""The faults that can be a restart."""
+_LOST: Final = STOPPED | {Kind.FROZEN, Kind.STALLED, Kind.NO_ENTRIES}
+_OF_LINKS: Final = {Kind.CUT_OFF, Kind.CATCHING_UP, Kind.NO_ENTRIES, Kind.CANNOT_CONNECT}
+"""The faults that a failed link can cause."""
+
+
 class MemberFault(NamedTuple):
     """The fault of one member, with the name of its cause if a sidecar sees one."""
 
     kind: Kind
     cause: str = ""
+    has_failed_link: bool = False
 
+    @property
+    def is_behind_link(self) -> bool:
+        """Whether a failed link explains the fault."""
+        return self.has_failed_link and self.kind in _OF_LINKS
 
-STOPPED: Final = frozenset({Kind.DOWN, Kind.GONE})
-"""The faults that can be a restart."""
-LOST: Final = STOPPED | {Kind.FROZEN, Kind.STALLED, Kind.NO_ENTRIES}
-"""The faults with which a voter confirms no writes."""
+    @property
+    def is_lost(self) -> bool:
+        """Whether the member confirms no writes. If its links work, it may soon find the leader."""
+        return self.kind in _LOST or (self.kind is Kind.CUT_OFF and self.has_failed_link)
+
 
 _OF_SIGHT: Final = {
     Sight.DOWN: Kind.DOWN,
@@ -80,17 +95,24 @@ def leader_of(witnesses: Witnesses, sights: Mapping[str, Sight]) -> str | None:
 
     claims = {(seen.term, seen.leader) for seen in witnesses.seen.values() if seen.leader is not None}
     valid = [(leader != UNNAMED, term, leader) for term, leader in claims if leader and may_lead(leader)]
-    return max(valid)[2] if valid else "" if claims else None
+    if claims:
+        return max(valid)[2] if valid else ""
+    # A leader that serves no requests can keep all servers from naming it. Only a leader has that symptom.
+    return next(filter(may_lead, witnesses.showing(Symptom.NOT_SERVING)), None)
 
 
-def fault_of(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> MemberFault | None:
+def fault_of(
+    peer: str, sight: Sight, leader: str | None, witnesses: Witnesses, links: LinkDiagnosis
+) -> MemberFault | None:
     """Return why the cluster can't rely on a member, or None if nothing shows that."""
     views = witnesses.views_of(peer)
     kind = _kind(peer, sight, leader, witnesses)
     if kind is None:
-        return None
+        cannot_connect = len(witnesses.voters) == FAULT_TOLERANT and set(links.outgoing) == {peer}
+        return MemberFault(Kind.CANNOT_CONNECT, has_failed_link=True) if cannot_connect else None
     agreeing = {node: view.cause for node, view in views.items() if view.sight is sight and view.cause}
-    return MemberFault(kind, agreeing.get(peer) or most_common(agreeing.values(), ""))
+    cause = agreeing.get(peer) or most_common(agreeing.values(), "")
+    return MemberFault(kind, cause, any(peer in link for link in links.failed))
 
 
 def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> Kind | None:
@@ -103,9 +125,9 @@ def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> 
         (Kind.CATCHING_UP, is_restoring),
         (_OF_SIGHT.get(sight), sight in _OF_SIGHT),
         (Kind.LEFT, witnesses.members[peer].seat is Position.VACANT and not is_behind),
+        (Kind.NO_ENTRIES, entries is Entries.NOT_GROWING),
         (Kind.CUT_OFF, bool(leader) and peer != leader and _is_cut_off(peer, witnesses)),
         (Kind.CATCHING_UP, entries is Entries.CATCHING_UP),
-        (Kind.NO_ENTRIES, entries is Entries.NOT_GROWING),
         (Kind.FULL_DISK, witnesses.last_showed(peer, Symptom.FULL_DISK)),
         (Kind.CRASHES, crashes_of(views) is Crashes.OFTEN),
     )

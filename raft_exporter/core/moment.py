@@ -1,20 +1,17 @@
 """What one second of the log says: whether writes work, and which members and links fail."""
 
 from collections.abc import Mapping, Set
-from typing import Final, NamedTuple
+from typing import NamedTuple
 
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.roster import FAULT_TOLERANT
 from raft_exporter.core.elections import can_elect, failed_links, is_at_risk, unusable_links
-from raft_exporter.core.faults import Kind, MemberFault, fault_of, leader_of, sight_of
+from raft_exporter.core.faults import MemberFault, fault_of, leader_of, sight_of
 from raft_exporter.core.log import Row
 from raft_exporter.core.observation import Position, Sight, Symptom
 from raft_exporter.core.witnesses import Witnesses
 from raft_exporter.core.writes import DOUBTS, Obstacle, WriteStatus, writes_of
 from raft_exporter.health.voters.link_diagnosis import DirectedLink, LinkDiagnosis
-
-_OF_LINKS: Final = {Kind.CUT_OFF, Kind.CATCHING_UP, Kind.NO_ENTRIES, Kind.CANNOT_CONNECT}
-"""The faults that a failed link can cause."""
 
 
 class ClusterMoment(NamedTuple):
@@ -52,11 +49,6 @@ class ClusterMoment(NamedTuple):
         """Whether the sidecars lack what would show that writes work."""
         return self.writes.obstacle in DOUBTS
 
-    def is_behind_link(self, peer: str) -> bool:
-        """Return whether a failed link explains the fault of a member."""
-        is_symptom = self.faults[peer].kind in _OF_LINKS
-        return is_symptom and any(peer in link for link in self.links.failed)
-
     @property
     def is_at_risk(self) -> bool:
         """Whether the cluster should tolerate a failure, and does not."""
@@ -70,10 +62,8 @@ def assess(row: Row) -> ClusterMoment:
     sights = {peer: sight_of(peer, witnesses) for peer in witnesses.members}
     sights |= dict.fromkeys(_still_follow(witnesses, sights), Sight.WELL)
     leader, links = leader_of(witnesses, sights), failed_links(witnesses, sights)
-    found = ((peer, fault_of(peer, sight, leader, witnesses)) for peer, sight in sights.items())
+    found = ((peer, fault_of(peer, sight, leader, witnesses, links)) for peer, sight in sights.items())
     faults = {peer: fault for peer, fault in found if fault}
-    if len(witnesses.voters) == FAULT_TOLERANT and len(links.outgoing) == 1:
-        faults = dict.fromkeys(links.outgoing, MemberFault(Kind.CANNOT_CONNECT)) | faults
     writes = writes_of(witnesses, leader, faults, links)
     broken = unusable_links(links, witnesses)
     return ClusterMoment(

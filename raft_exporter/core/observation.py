@@ -76,7 +76,7 @@ class Probe(StrEnum):
     QUICK = auto()
     SLOW = auto()
     WAITING = auto()
-    """The present write has taken over 2 s, and may still succeed."""
+    """The last write has worked. The present one has taken over 2 s, and may still succeed."""
     LATE = auto()
     """Writes succeed, but only after their clients have given up."""
     FAILS = auto()

@@ -29,6 +29,8 @@ STUCK_AFTER: Final = 10
 """Seconds without progress after which waiting entries are a symptom."""
 NOTICED_AFTER: Final = 2
 """Seconds after which a request without an answer is a symptom. A busy leader can need that long."""
+PROBE_FAILS_AFTER: Final = 5
+"""Seconds after which a write probe without an answer has failed."""
 _PROBE_COUNTS: Final = 15.0
 """Seconds for which a successful write probe counts: three of its intervals."""
 _QUICK_AT_LEADER: Final = 0.5
@@ -73,10 +75,10 @@ def _rating(probe: WriteProbeState | None, quick: float) -> Probe:
         return Probe.NONE
     if probe.has_failed:
         return Probe.LATE if probe.late else Probe.FAILS
-    if probe.is_only_slow:
-        return Probe.WAITING
     if probe.worked is None or probe.worked > _PROBE_COUNTS:
         return Probe.NONE
+    if probe.is_only_slow:
+        return Probe.WAITING
     return Probe.SLOW if (probe.took or 0.0) > quick else Probe.QUICK
 
 

@@ -38,6 +38,8 @@ class Topic(StrEnum):
     OUT = auto()
     """The cluster can't rely on the member."""
     STOPPED = auto()
+    BEHIND_LINK = auto()
+    """A failed link explains the member's fault."""
     LINK_FAILS = auto()
     MUTED = auto()
     PAGED = auto()
@@ -76,9 +78,14 @@ class Trace(NamedTuple):
         return self.now - self.end
 
     @property
+    def is_true(self) -> bool:
+        """Whether the condition is true now."""
+        return bool(self.spans) and self.spans[-1].end == inf
+
+    @property
     def lasted(self) -> float:
         """The seconds for which the condition has been true without a break."""
-        return self.now - self.spans[-1].start if self.spans and self.spans[-1].end == inf else 0.0
+        return self.now - self.spans[-1].start if self.is_true else 0.0
 
     @property
     def lengths(self) -> list[float]:
@@ -99,6 +106,14 @@ class Trace(NamedTuple):
     def last(self, seconds: float) -> Trace:
         """Return the part in the last ``seconds``."""
         return self.since(self.now - seconds)
+
+    def earlier(self, seconds: float) -> Trace:
+        """Return the times with earlier starts, for a condition that shows only after ``seconds``."""
+        ends = (-inf, *(end for _, end in self.spans))
+        pairs = zip(self.spans, ends, strict=False)
+        return Trace(
+            tuple(TimeSpan(max(start - seconds, before), end) for (start, end), before in pairs), self.now
+        )
 
     def episode(self, gap: float = SETTLED) -> Trace:
         """Return the latest times that follow each other within ``gap`` seconds."""
@@ -221,3 +236,5 @@ def _of_members(moment: ClusterMoment) -> Iterator[Condition]:
         yield kind_topic(fault.kind), peer
         if fault.kind in STOPPED or fault.kind is Kind.LEFT:
             yield Topic.STOPPED, peer
+        if fault.is_behind_link:
+            yield Topic.BEHIND_LINK, peer

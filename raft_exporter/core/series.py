@@ -3,15 +3,16 @@
 A sidecar that is alone can't know whether it is cut off. Its series are suspicions, and Prometheus decides.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
 from raft_exporter.core.alerts import Alert, Labels
 from raft_exporter.core.past import Topic
-from raft_exporter.core.problems.of_writes import BETWEEN_OUTAGES
+from raft_exporter.core.problems.of_writes import BETWEEN_OUTAGES, CONFIRMED
 from raft_exporter.core.story import Second
 from raft_exporter.core.texts import Details, Texts, resolution_of, texts_of
 from raft_exporter.core.writes import WORKING
+from raft_exporter.health.alert_timers import PAGE_RANGE
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.alerts.series import LAST_STEP
@@ -45,19 +46,34 @@ def witness_of(second: Second) -> Witness:
 
     On slow links, each lone sidecar sees a leader now and then. That must not overrule the others.
     """
-    moment = second.moment
-    is_steady = moment.hears_most or second.past.of(Topic.UNPROVEN).calm >= BETWEEN_OUTAGES
-    if moment.is_proven and is_steady:
+    moment, alone = second.moment, second.past.of(Topic.UNPROVEN).at_least(CONFIRMED)
+    if moment.witnesses.voters and (
+        alone.calm >= BETWEEN_OUTAGES or (moment.is_proven and moment.hears_most)
+    ):
         return Witness.STARTING if moment.is_in_doubt else _JUDGES
     return Witness.ALONE
 
 
 def repair_of(second: Second) -> Repair | None:
-    """Return the value of ``raft_cluster_repair``, which ends the alerts of sidecars that have died."""
-    moment = second.moment
-    if moment.writes.work not in WORKING or moment.writes.obstacle:
+    """Return the value of ``raft_cluster_repair``, which ends the alerts of sidecars that have died.
+
+    If nothing has ended lately, those alerts are about something else, and must stay.
+    """
+    moment, past = second.moment, second.past
+    troubles = (
+        past.of(Topic.IN_DOUBT),
+        past.of(Topic.AT_RISK),
+        *(past.of(Topic.OUT, each) for each in moment.sights),
+    )
+    has_ended = any(not each.is_true and each.calm < PAGE_RANGE for each in troubles)
+    if not has_ended or moment.writes.work not in WORKING or moment.writes.obstacle:
         return None
-    return Repair.WRITES if second.past.of(Topic.AT_RISK).calm < BETWEEN_OUTAGES else Repair.TOLERANCE
+    return Repair.WRITES if past.of(Topic.AT_RISK).calm < BETWEEN_OUTAGES else Repair.TOLERANCE
+
+
+def sent_directly(series: Iterable[ExportedAlert], second: Second) -> list[ExportedAlert]:
+    """Return the alerts for Alertmanager. Prometheus judges a suspicion, unless this is the only sidecar."""
+    return [each for each in series if (each.level or 0) > Witness.ALONE or second.moment.is_only_sidecar]
 
 
 def next_series(

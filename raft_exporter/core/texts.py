@@ -7,9 +7,11 @@ from msgspec.structs import replace
 
 from raft_exporter.core.alerts import Alert
 from raft_exporter.core.explanations import cause_of, explanation_of, with_lost_packets
-from raft_exporter.core.faults import LOST, Kind
+from raft_exporter.core.faults import Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import LocalFault
+from raft_exporter.core.observer import NOTICED_AFTER, PROBE_FAILS_AFTER, STUCK_AFTER
+from raft_exporter.core.past import Topic
 from raft_exporter.core.problems.of_writes import BETWEEN_OUTAGES
 from raft_exporter.core.problems.problem import RISK, WRITES, PresentProblem
 from raft_exporter.core.story import Second
@@ -36,8 +38,14 @@ from raft_exporter.health.write_sentences import (
     work_again_after,
 )
 
-_UNNOTICED: Final = {Obstacle.PROBES_FAIL: 5, Obstacle.PROBES_LATE: 5}
+_UNNOTICED: Final = {
+    **dict.fromkeys((Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE), PROBE_FAILS_AFTER),
+    **dict.fromkeys((Obstacle.NOT_COMMITTING, Obstacle.NOT_APPLYING), STUCK_AFTER),
+    Obstacle.NOT_FORWARDED: 15,  # that test runs every 20 s
+}
 """Seconds that an outage has lasted before its obstacle shows, if that is not the failure detector's 2 s."""
+_BLINK: Final = 5
+"""Seconds for which writes may be unknown around an outage whose length is stated."""
 
 type Details = Mapping[LocalFault, Finding]
 """What this sidecar knows about its own faults."""
@@ -127,10 +135,8 @@ def _about_writes(problem: PresentProblem, moment: ClusterMoment) -> str:
             else WriteEffect.UNKNOWN
         )
     seats = moment.seats
-    out = sum(
-        peer in moment.faults and moment.faults[peer].kind in {*LOST, Kind.CUT_OFF, Kind.LEFT}
-        for peer in seats
-    )
+    faults = (fault for peer, fault in moment.faults.items() if peer in seats)
+    out = sum(fault.is_lost or fault.kind in {Kind.CUT_OFF, Kind.LEFT} for fault in faults)
     return still_work_with(len(seats) - out, len(seats)) if out else WriteEffect.STILL_WORK
 
 
@@ -172,17 +178,15 @@ def _writes_are_back(alert: Alert, second: Second) -> str:
     outage = past.of(Work.BLOCKED).episode(BETWEEN_OUTAGES)
     if outage.end < alert.since:
         return WriteEffect.WORK
-    is_whole = past.of(Work.GOOD).start < outage.start or outage.start < past.began
-    if alert.opened.cause is RECURRING or not is_whole:
-        return WriteEffect.WORK_AGAIN
-    unnoticed = next(
-        (
-            late
-            for each, late in _UNNOTICED.items()
-            if past.of(each).since(outage.start).start == outage.start
-        ),
-        2,
+    # If writes were unknown just before or after the outage, any figure could be far too short.
+    is_whole = (
+        past.of(Work.UNKNOWN).since(past.of(Topic.IN_DOUBT).episode(BETWEEN_OUTAGES).start).total < _BLINK
     )
+    has_start = past.of(Topic.WORKING).start < outage.start or outage.start < past.began
+    if alert.opened.cause is RECURRING or not (is_whole and has_start):
+        return WriteEffect.WORK_AGAIN
+    first = (each for each in _UNNOTICED if past.of(each).since(outage.start).start == outage.start)
+    unnoticed = next((_UNNOTICED[each] for each in first), NOTICED_AFTER)
     return work_again_after(rounded_up(outage.end - outage.start + unnoticed))
 
 

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.core.elections import can_elect
-from raft_exporter.core.faults import LOST, Kind, MemberFault
+from raft_exporter.core.faults import Kind, MemberFault
 from raft_exporter.core.observation import UNNAMED, Probe, Symptom
 from raft_exporter.core.witnesses import Witnesses
 from raft_exporter.health.checks.leader import REFUSES_CLIENTS
@@ -78,7 +78,7 @@ def writes_of(
     if not witnesses.voters:
         is_blind = bool(witnesses.showing(Symptom.API_LOST))
         return WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN if is_blind else None)
-    serving = [peer for peer in witnesses.voters if peer not in faults or _serves(faults[peer].kind)]
+    serving = [peer for peer in witnesses.voters if peer not in faults or _serves(faults[peer])]
     probes = {node: seen.probe for node, seen in witnesses.seen.items() if node in serving}
     probes = {node: probe for node, probe in probes.items() if probe is not Probe.NONE}
     if obstacle := _in_raft(witnesses, leader, faults) or _at_leader(witnesses, leader or "", probes):
@@ -92,13 +92,13 @@ def writes_of(
     return measured or _unmeasured(witnesses, leader)
 
 
-def _serves(kind: Kind) -> bool:
+def _serves(fault: MemberFault) -> bool:
     """Return whether a failed write through a member with this fault says something about the cluster."""
-    return kind not in {*LOST, Kind.CUT_OFF, Kind.RECOVERING}
+    return not fault.is_lost and fault.kind not in {Kind.CUT_OFF, Kind.RECOVERING}
 
 
 def _in_raft(witnesses: Witnesses, leader: str | None, faults: Mapping[str, MemberFault]) -> Obstacle | None:
-    lost = {peer for peer, fault in faults.items() if fault.kind in LOST}
+    lost = {peer for peer, fault in faults.items() if fault.is_lost}
     if not can_elect(witnesses.voters, lost):
         return Obstacle.QUORUM_LOST
     if leader == "":
@@ -178,7 +178,8 @@ def _unmeasured(witnesses: Witnesses, leader: str | None) -> WriteStatus:
             else WriteStatus(Work.GOOD)
         )
     is_watched = leader in witnesses.seen and leader not in blind
-    was_watched = any(view.has_sidecar for view in witnesses.views_of(leader or "").values())
+    views = witnesses.views_of(leader or "").values()
+    was_watched = leader in witnesses.row or any(view.has_sidecar for view in views)
     return (
         WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNWATCHED)
         if was_watched and not is_watched

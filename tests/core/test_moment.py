@@ -125,3 +125,21 @@ def test_what_the_leaders_sidecar_last_saw_holds_until_a_write_works():
 def test_a_fault_of_most_servers_is_an_outage(sign, obstacle):
     assert each_sees(sign, "n2").writes.work is Work.GOOD
     assert each_sees(sign, "n2", "n3").writes[:2] == (Work.BLOCKED, obstacle)
+
+
+def test_a_new_sidecar_knows_from_the_log_that_the_leader_had_one():
+    new = seen(views={"n1": SeenMember(has_sidecar=False)})
+    assert moment_of(n2=new).writes.work is Work.GOOD
+    assert moment_of(stale={"n1": seen()}, n2=new).writes.obstacle is Obstacle.LEADER_UNWATCHED
+
+
+def test_a_leader_that_serves_no_requests_is_blamed_although_no_server_names_it():
+    hung = seen(leader=None, signs=[("n1", Symptom.NOT_SERVING)])
+    moment = moment_of(n1=hung, n2=seen(leader=None), n3=seen(leader=None))
+    assert (moment.leader, moment.writes.obstacle) == ("n1", Obstacle.NOT_SERVING)
+
+
+@pytest.mark.parametrize(("view", "obstacle"), [(BLOCKED, Obstacle.QUORUM_LOST), (SeenMember(), None)])
+def test_a_voter_without_a_leader_is_lost_only_if_its_link_fails(view, obstacle):
+    leaderless = seen(views={"n3": DOWN}, leader="", signs=[("n2", Symptom.NOT_FOLLOWING)])
+    assert moment_of(n1=seen(views={"n2": view, "n3": DOWN}), n2=leaderless).writes.obstacle is obstacle

@@ -138,3 +138,39 @@ def test_a_ticket_about_a_disk_outlasts_a_reboot_until_the_new_sidecar_can_tell(
 def test_a_token_that_all_servers_reject_is_one_ticket():
     own = {node: local(node, "token_refused", node, "", 60)[node] for node in NODES}
     assert Hosts().run(200, own=own).sent == [(91, "token_refused", "n1", ())]
+
+
+def behind_firewall(node):
+    leaderless = {"leader": "", "signs": [(node, Symptom.NOT_FOLLOWING)]}
+    return {"own": {node: leaderless}, "views": {node: SeenMember(refuses_probes=True)}}
+
+
+def test_a_voter_behind_a_firewall_gets_no_time_to_find_the_leader():
+    assert Hosts().run(40, **behind_firewall("n3")).sent == [(14, *RISK)]
+
+
+def test_a_voter_that_still_looks_for_the_leader_after_a_firewall_sends_no_second_ticket():
+    blocked = behind_firewall("n5")
+    hosts = Hosts(FIVE).run(120, **blocked).run(10, own=blocked["own"]).run(10)
+    assert hosts.sent == [(36, "peer_unreachable", "n5", ())]
+
+
+def test_a_token_that_all_servers_reject_is_one_ticket_whichever_host_is_named():
+    def refused(*nodes):
+        return {node: local(node, "token_refused", node, "", 60)[node] for node in nodes}
+
+    hosts = Hosts().run(3, own=refused("n3")).run(300, own=refused(*NODES))
+    assert hosts.sent == [(91, "token_refused", "n3", ())]
+
+
+def test_a_minute_without_evidence_pages_although_the_probes_have_only_begun_to_fail():
+    blind = {node: {"leader": None, "signs": [(node, Symptom.API_LOST)]} for node in NODES}
+    hosts = Hosts().run(45, own=blind).run(10, own=blind, probe=Probe.FAILS)
+    assert hosts.sent == [(51, "leader_unresponsive", "", ())]
+
+
+def test_each_short_outage_counts_from_before_the_probes_noticed_it():
+    hosts = Hosts()
+    for _ in range(10):  # writes hang for 19 s of each 90 s
+        hosts.run(3, probe=Probe.WAITING).run(14, probe=Probe.FAILS).run(73, probe=Probe.QUICK)
+    assert [check for _, check, *_ in hosts.sent] == ["commit_slow"]

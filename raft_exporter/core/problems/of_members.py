@@ -67,7 +67,8 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 def _isolations(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield a ticket for each node that is cut off. One sidecar can't prove that the quorum is lost."""
-    if moment.writes.work is Work.BLOCKED and Sight.UNREACHABLE in moment.sights.values():
+    is_cut_off = moment.writes.work is Work.BLOCKED and Sight.UNREACHABLE in moment.sights.values()
+    if is_cut_off and not moment.is_only_sidecar:  # nothing overrules the page of the only sidecar
         is_due = min(past.of(topic).lasted for topic in (Topic.UNPROVEN, Work.BLOCKED)) >= _ISOLATION_WAIT
         for node in moment.witnesses.seen:
             yield PresentProblem(f"isolation of {node}", NODE_ISOLATED, Gravity.WORK, is_due, node)
@@ -82,7 +83,7 @@ def _overdue_by(peer: str, moment: ClusterMoment, past: Past) -> float:
     settings, kind = moment.witnesses.settings, moment.faults[peer].kind
     out = past.of(Topic.OUT, peer).episode()
     waits = [out.total + _DETECTED_AFTER - settings.grace]
-    if kind in _PATIENCE:
+    if kind in _PATIENCE and not moment.faults[peer].is_behind_link:
         waits.append(past.of(kind_topic(kind), peer).since(out.start).total - _PATIENCE[kind])
     has_stopped = past.of(Topic.STOPPED, peer).end > out.start
     has_known_start = bool(past.of(Topic.WELL, peer).spans) or abs(out.start - past.began) > settings.grace
@@ -123,8 +124,9 @@ def _links(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 def _faults(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     for peer, fault in moment.faults.items():
-        if fault.kind in _TICKETS and not moment.is_behind_link(peer):
-            is_due = moment.writes.work in WORKING and _overdue_by(peer, moment, past) >= TICKET_WAIT
+        if fault.kind in _TICKETS and not fault.is_behind_link:
+            waited = min(_overdue_by(peer, moment, past), past.of(Topic.BEHIND_LINK, peer).calm)
+            is_due = moment.writes.work in WORKING and waited >= TICKET_WAIT
             yield PresentProblem(peer, _TICKETS[fault.kind], Gravity.WORK, is_due, peer)
 
 

@@ -11,6 +11,7 @@ from raft_exporter.core.faults import crashes_of
 from raft_exporter.core.log import WINDOW
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import Crashes, Symptom
+from raft_exporter.core.observer import NOTICED_AFTER
 from raft_exporter.core.past import Past, Topic
 from raft_exporter.core.problems.problem import TICKET_WAIT, PresentProblem, is_muted
 from raft_exporter.core.writes import Work
@@ -34,7 +35,10 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 def _slow_writes(moment: ClusterMoment, past: Past, since: float) -> Iterator[PresentProblem]:
     """Routine work makes writes slow for up to 63 s of three minutes, and bad for 132 s of fifteen."""
-    slow, bad = past.of(Work.SLOW).since(since).last(180), past.of(Topic.BAD).since(since)
+    slow, bad = (
+        past.of(Work.SLOW).since(since).last(180),
+        past.of(Topic.BAD).earlier(NOTICED_AFTER).since(since),
+    )
     commits = past.of(Symptom.SLOW_COMMITS, moment.leader or "").since(since).lasted
     is_unsteady = bad.total >= 180 and bad.calm < _CALM
     if is_unsteady or slow.total >= 50 or commits:

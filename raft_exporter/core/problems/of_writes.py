@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import UNNAMED, Symptom
-from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, STUCK_AFTER
+from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, PROBE_FAILS_AFTER, STUCK_AFTER
 from raft_exporter.core.past import STEADY, Past, Topic
 from raft_exporter.core.problems.problem import WRITES, PresentProblem, cause_named, is_muted
 from raft_exporter.core.witnesses import most_common
@@ -21,7 +21,9 @@ BETWEEN_OUTAGES: Final = 10
 """Seconds for which writes must work between two outages. With fewer, the two are one."""
 _ANY_OUTAGE: Final = 35
 """Seconds after which any outage pages. A write probe fails after 5 s, and routine work reaches 26 s."""
-_CONFIRMED: Final = 2
+_ANY_DOUBT: Final = 60 - COMMIT_COUNTS
+"""Seconds after which it pages that nothing shows whether writes work: a minute after the last commit."""
+CONFIRMED: Final = 2
 """Seconds for which an obstacle must last in any case, because the observations arrive in any order."""
 _ELECTION: Final = 5.5
 """HeartbeatTimeouts within which a healthy cluster elects a leader."""
@@ -37,14 +39,14 @@ class _Row(NamedTuple):
 
 
 _ROWS: Final = {
-    Obstacle.QUORUM_LOST: _Row(QUORUM_LOST, _CONFIRMED),
+    Obstacle.QUORUM_LOST: _Row(QUORUM_LOST, CONFIRMED),
     Obstacle.NO_LEADER: _Row(NO_LEADER, 0, _ELECTION),
     Obstacle.LEADER_FROZEN: _Row(LEADER_STALLED, -1, _ELECTION),
     Obstacle.LEADER_STALLED: _Row(LEADER_STALLED, 3),
     Obstacle.MOST_EXPIRED: _Row(LEADER_UNRESPONSIVE, 10, cause=leader.MOST_EXPIRED),
     Obstacle.NOT_SERVING: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER),
     Obstacle.NOT_APPLYING: _Row(APPLY_STALLED, 30 - STUCK_AFTER),
-    Obstacle.NOT_COMMITTING: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.NO_COMMITS),
+    Obstacle.NOT_COMMITTING: _Row(LEADER_UNRESPONSIVE, 40 - STUCK_AFTER, cause=leader.NO_COMMITS),
     Obstacle.NOT_FORWARDED: _Row(LEADER_UNRESPONSIVE, 25, cause=connections.NOT_FORWARDED),
     Obstacle.LEADER_UNREACHABLE: _Row(LEADER_UNRESPONSIVE, 6, 3, connections.PORT_OF_LEADER),
     Obstacle.LEADER_FAILED_IN_GOSSIP: _Row(LEADER_UNRESPONSIVE, 10, cause=connections.GOSSIP_OF_LEADER),
@@ -53,8 +55,8 @@ _ROWS: Final = {
     Obstacle.PROBES_FAIL: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.PROBES_FAIL),
     Obstacle.PROBES_LATE: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.TOO_SLOW),
     Obstacle.ONE_PROBE_FAILS: _Row(WRITES_UNKNOWN, _ANY_OUTAGE, cause=writes_unknown.OWN_PROBE_FAILS),
-    Obstacle.LEADER_UNSEEN: _Row(WRITES_UNKNOWN, 60 - COMMIT_COUNTS),
-    Obstacle.LEADER_UNWATCHED: _Row(WRITES_UNKNOWN, 60 - COMMIT_COUNTS),
+    Obstacle.LEADER_UNSEEN: _Row(WRITES_UNKNOWN, _ANY_DOUBT),
+    Obstacle.LEADER_UNWATCHED: _Row(WRITES_UNKNOWN, _ANY_DOUBT),
 }
 
 
@@ -76,15 +78,16 @@ def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> Prese
     if obstacle in DOUBTS:
         # A new sidecar beside a sealed server may see the only one. Prometheus then believes the others.
         needs_keys = not moment.witnesses.voters and moment.witnesses.showing(Symptom.NEEDS_KEYS)
-        is_due = past.of(Topic.IN_DOUBT).lasted >= (_CONFIRMED if needs_keys else wait)
+        is_due = past.of(Topic.IN_DOUBT).lasted >= (CONFIRMED if needs_keys else wait)
     elif work in WORKING:
         is_due = lasted >= wait + BETWEEN_OUTAGES  # the probes' last successes may be from before the fault
     else:
         outage = past.of(Work.BLOCKED).episode(BETWEEN_OUTAGES).total if work is Work.BLOCKED else 0
-        is_due = lasted >= wait or outage >= _ANY_OUTAGE
+        untold = past.of(Topic.IN_DOUBT).since(past.of(Topic.PAGED).end).lasted
+        is_due = lasted >= wait or outage >= _ANY_OUTAGE or untold >= _ANY_DOUBT
     peer = moment.leader if row.check.subject is Subject.MEMBER and moment.leader != UNNAMED else ""
     cause = row.cause or _cause(obstacle, moment)
-    is_due &= lasted >= _CONFIRMED
+    is_due &= lasted >= CONFIRMED
     return PresentProblem(WRITES, row.check, _gravity(obstacle, work), is_due, peer or "", cause=cause)
 
 
@@ -121,10 +124,12 @@ def _keep_stopping(moment: ClusterMoment, past: Past) -> bool:
     minutes, which fill a quarter of their time. Five blocked minutes of fifteen count too.
     """
     paged_until = past.of(Topic.PAGED, STEADY).end
-    blocked = past.of(Work.BLOCKED).last(900).since(paged_until)
+    blocked = past.of(Work.BLOCKED).earlier(PROBE_FAILS_AFTER).last(900).since(paged_until)
     if blocked.total >= 270 and blocked.calm < 60:
         return True
-    pauses = past.of(Topic.INTERRUPTED).last(300).since(paged_until).at_least(_CONFIRMED)
+    pauses = (
+        past.of(Topic.INTERRUPTED).at_least(CONFIRMED).earlier(NOTICED_AFTER).last(300).since(paged_until)
+    )
     if len(pauses.spans) < min(len(moment.witnesses.voters), 5) + 2 or pauses.calm >= BETWEEN_OUTAGES:
         return False
     longest = max(pauses.lengths)

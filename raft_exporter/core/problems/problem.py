@@ -49,6 +49,8 @@ class PresentProblem(NamedTuple):
 
     def is_told_by(self, earlier: PresentProblem) -> bool:
         """Return whether the alert of an ``earlier`` problem has said all that this one would."""
+        if self.local:  # if the hosts share a repair, it does not matter which of them was named
+            return self.subject == earlier.subject
         is_same = (self.key, self.gravity) == (earlier.key, earlier.gravity)
         return is_same and set(self.missing) <= set(earlier.missing)
 
