@@ -72,6 +72,10 @@ cluster:
   restart_time: 5m # a server that is back within this time does not notify
 checks:
   disabled: [clock_differs] # they raise no alerts
+  free_disk_mib: 10240 # a ticket below 10 GiB
+  certificate_notice: 30d
+  token_notice: 7d
+  slow_write: 250ms
 alertmanager: # alerts without Prometheus
   urls: ["https://alertmanager:9093"]
   cluster_label: raft_cluster

@@ -14,8 +14,6 @@ from typing import Annotated, Final, TypeVar
 
 from msgspec import Meta, Struct
 
-_DAY: Final = 86_400.0
-
 # The limits for the values in another sidecar's report. Decoders check them, and constructors do not. They
 # also apply to evidence files, so a lower limit would refuse files that users have stored.
 MAX_ENTRIES: Final = 1000
@@ -36,15 +34,6 @@ Id = Annotated[str, Meta(min_length=1, max_length=MAX_ID)]
 Name = Annotated[str, Meta(max_length=MAX_ID)]
 Address = Annotated[str, Meta(max_length=MAX_ADDRESS)]
 Identity = Annotated[tuple[Id, ...], Meta(max_length=MAX_IDENTITY_IDS)]
-
-
-def expires_soon(left: float, lifetime: float | None) -> bool:
-    """Return whether a certificate with ``left`` seconds of validity should already have been renewed.
-
-    The usual limit is 14 days. If the total ``lifetime`` is below 60 days, the limit is a twentieth of it,
-    because programs renew such certificates automatically, but only shortly before they expire.
-    """
-    return left < (14 * _DAY if lifetime is None or lifetime >= 60 * _DAY else lifetime / 20)
 
 
 class Role(StrEnum):

@@ -15,6 +15,7 @@ from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config import addresses, alert_labels, durations, names, urls
 from raft_exporter.config.strict_yaml import Notation
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import shown
 from raft_exporter.runtime.unix_socket import SOCKET
@@ -561,16 +562,43 @@ def _check_name(text: str) -> str:
 
 
 class ChecksConfig(Struct, frozen=True):
-    """The health checks."""
+    """The health checks. Use the same values on all hosts."""
 
     disabled: Annotated[
         tuple[Annotated[str, Notation(_CHECK, _check_name)], ...],
         Meta(
             description="Checks that raise no alert. Their problems are hidden, unless they block writes. "
-            "Use the same list on all hosts. The sidecar still uses these checks to judge "
+            "The sidecar still uses these checks to judge "
             "whether writes work, how many voters can fail, and whether a restart is safe."
         ),
     ] = ()
+    free_disk_mib: Annotated[
+        Annotated[int, Meta(ge=2, le=2**30)],
+        Meta(description="Free space of the data directory, in MiB, below which it gets a ticket."),
+    ] = DEFAULT_LIMITS.free_disk_mib
+    certificate_notice: Annotated[
+        Age,
+        Meta(
+            description="How long before a certificate expires it gets a ticket. That is at most half of its "
+            "lifetime, or a twentieth if it lives under 60 days. A CA keeps its 90 days."
+        ),
+    ] = DEFAULT_LIMITS.certificate_notice
+    token_notice: Annotated[
+        Age,
+        Meta(
+            description="The same for the sidecar's Vault or OpenBao token, if it can't be renewed. That is "
+            "at most half of its lifetime, or a tenth if it lives under 30 days."
+        ),
+    ] = DEFAULT_LIMITS.token_notice
+    slow_write: Annotated[
+        Annotated[float, Notation(durations.DURATION, durations.parse_duration), Meta(ge=0.01, le=2.0)],
+        Meta(description="Time above which a write at the leader counts as slow, for RaftCommitSlow."),
+    ] = DEFAULT_LIMITS.slow_write
+
+    @property
+    def limits(self) -> Limits:
+        """The keys that the checks compare with."""
+        return Limits(self.free_disk_mib, self.certificate_notice, self.token_notice, self.slow_write)
 
 
 class Config(Struct, frozen=True):

@@ -33,9 +33,6 @@ PROBE_FAILS_AFTER: Final = 5
 """Seconds after which a write probe without an answer has failed."""
 _PROBE_COUNTS: Final = 15.0
 """Seconds for which a successful write probe counts: three of its intervals."""
-_QUICK_AT_LEADER: Final = 0.5
-_QUICK: Final = 1.0
-"""Seconds within which a write is quick. Between distant regions, it needs 0.3 s, or 0.7 s if forwarded."""
 
 
 def observe(inputs: CheckInput, own: str) -> SidecarObservation:
@@ -43,12 +40,13 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
     state, sidecar, leader = inputs.state, inputs.sidecar, _leader(inputs)
     is_outside = state.was_removed or state.identities.is_outsider or inputs.is_never_initialized
     overrides = all_overrides(state, inputs.now)
+    quick = sidecar.limits.slow_write if leader == own else sidecar.limits.slow_forwarded_write
     cause = why_blind(inputs).cause
     return SidecarObservation(
         members=member_views(inputs) if state.knows_members and not is_outside else frozendict(),
         leader=leader,
         term=state.node.leader_term or 0,
-        probe=_rating(sidecar.write_probe, _QUICK_AT_LEADER if leader == own else _QUICK),
+        probe=_rating(sidecar.write_probe, quick),
         signs=frozenset((*_signs(inputs, own), *_own_symptoms(inputs, own), *_symptoms_of_others(inputs))),
         cannot_tell=cannot_tell(inputs),
         why_blind=cause.name if cause else "",

@@ -169,7 +169,7 @@ class HealthChecks:
         """Check the cluster at the time ``now``. Return the problems that began and ended."""
         self.sidecar, self._updated_at = sidecar, now
         try:
-            self.writes.measure(probed_writes(state, sidecar.write_probe, now, sidecar.api_sign))
+            self.writes.measure(probed_writes(state, sidecar, now))
             self._trends.update(
                 state,
                 now,
@@ -222,7 +222,7 @@ class HealthChecks:
         """Return what the sidecars together know about the cluster at the time ``now``."""
         voters = self.voters(state, now)
         vote = Vote(state, self._report(state, voters, now), now)
-        probes = probed_writes(state, self.sidecar.write_probe, now, self.sidecar.api_sign)
+        probes = probed_writes(state, self.sidecar, now)
         return judge(
             state,
             vote,

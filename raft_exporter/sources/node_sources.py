@@ -33,6 +33,7 @@ from raft_exporter.config.programs import PROGRAMS
 from raft_exporter.config.schema import ApiKind, NodeConfig, TlsConfig
 from raft_exporter.health.checks import needs
 from raft_exporter.health.inputs.certificates import Certificate
+from raft_exporter.health.inputs.limits import Limits
 from raft_exporter.health.inputs.profile import Profile
 from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError, StartError
@@ -253,10 +254,9 @@ class NodeSources:
         """Why the server refuses the login. None if it does not."""
         return None if self._api is None else self._api.keeper.login_failure
 
-    @property
-    def token_ends_in(self) -> float | None:
+    def token_ends_in(self, limits: Limits) -> float | None:
         """Seconds until the token expires, if that is soon and it can't be renewed. Otherwise None."""
-        return None if self._api is None else self._api.keeper.ends_in
+        return None if self._api is None else self._api.keeper.ends_in(limits)
 
     def token_renewal(self) -> Callable[[], Awaitable[None]] | None:
         """Return the function that renews the sidecar's token now. None if the system has no renewal."""

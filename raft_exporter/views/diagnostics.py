@@ -36,6 +36,7 @@ from raft_exporter.health.checks.needs import (
 from raft_exporter.health.checks.node import KNOWS_REMOVAL, in_regions
 from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
 from raft_exporter.health.inputs.durations import expiry
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.problems.problem import Problem
@@ -107,6 +108,7 @@ class DiagnosticsInput(Struct, frozen=True):
     unreadable_files: Mapping[str, str] = {}
     """The path and the error of each configured file that the sidecar can't open, by its key."""
     unix_time: float = 0.0
+    limits: Limits = DEFAULT_LIMITS
     is_in_pod: bool = False
     server: TroubledServer | None = None
     """Where the server's log is. None if it runs on another host."""
@@ -246,7 +248,7 @@ def _certificates(around: DiagnosticsInput) -> Iterator[Check]:
                 "certificate", False, text, "issue one with that name, to which the other sidecars connect"
             )
             continue
-        is_due = file.is_due(around.unix_time)
+        is_due = file.is_due(around.unix_time, around.limits)
         if file.in_chain and not is_due:
             continue  # one line for each file is enough
         renewal = _RENEW_CHAIN if file.in_chain else _RENEWALS[file.purpose]

@@ -126,6 +126,24 @@ def test_the_role_sets_up_a_host_and_renews_its_token(version, namespaces, tmp_p
         assert files_of(host, "node.token") != old
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("version", ["oldest", "newest"])
+def test_the_role_sets_the_limits_and_keeps_a_configuration_that_would_be_invalid(
+    version, namespaces, tmp_path
+):
+    with booted(1, tmp_path, "nomad") as (host,), clusters_on([host], tmp_path, "nomad"):
+        settings = package_settings(host) | {"raft_exporter_setup_environment": host.variables}
+        play = partial(Controller([host], tmp_path, version).play, "setup.yml", **settings)
+        limits = {"raft_exporter_checks": {"free_disk_mib": 2**30}, "raft_exporter_expected_voters": 1}
+        play(**limits)
+        text = files_of(host, "raft-exporter.yml")
+        assert ("# Written by raft-exporter setup" in text, "  expected_voters: 1\n" in text) == (True, True)
+        require("the reload", lambda: "out of disk space" in host.run("raft-exporter health || true"), 5, 150)
+        assert play("--tags=raft_exporter_configure", **limits)[1] == [0]
+        output, _ = play("--tags=raft_exporter_configure", code=2, raft_exporter_checks={"slow_write": "1"})
+        assert ("checks.slow_write: expected" in output, files_of(host, "raft-exporter.yml*")) == (True, text)
+
+
 @pytest.mark.part("other")
 @pytest.mark.parametrize("version", ["oldest", "newest"])
 def test_the_switch_turns_on_the_write_probe_on_existing_hosts(version, namespaces, tmp_path):

@@ -15,6 +15,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
 from raft_exporter.config.schema import ApiConfig, LoginConfig, NodeConfig
 from raft_exporter.demo.openbao import OpenBaoCluster
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS
 from raft_exporter.runtime.packaged_files import openbao_policy
 from raft_exporter.sources.node_api import vault_token
 from raft_exporter.sources.node_sources import NodeSources
@@ -62,16 +63,16 @@ async def test_a_token_is_renewed_also_through_a_standby(cluster, tmp_path):
             cluster.leader().call("POST", "/v1/auth/token/lookup", {"token": path.read_text()})["data"]["ttl"]
             > 0
         )
-        assert running.token_ends_in is None
+        assert running.token_ends_in(DEFAULT_LIMITS) is None
         assert running.refused_token == ""
 
 
 async def test_a_token_that_is_not_renewable_or_has_a_maximum_lifetime_ends_soon(cluster, tmp_path):
     async def check(name, **settings):
         async with sources(api_with_token(cluster.leader(), tmp_path / name, **settings)) as running:
-            assert running.token_ends_in is None, name
-            await until(lambda: running.token_ends_in is not None, 25)
-            assert 0 < running.token_ends_in < 2, name
+            assert running.token_ends_in(DEFAULT_LIMITS) is None, name
+            await until(lambda: running.token_ends_in(DEFAULT_LIMITS) is not None, 25)
+            assert 0 < running.token_ends_in(DEFAULT_LIMITS) < 2, name
 
     await asyncio.gather(
         check("not-renewable", ttl="20s", renewable=False),

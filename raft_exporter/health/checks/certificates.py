@@ -8,7 +8,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import expires_soon
 from raft_exporter.health.checks.check import (
     Cause,
     CheckDelivery,
@@ -72,7 +71,7 @@ def _sidecar_certificate(inputs: CheckInput) -> Iterator[Finding]:
     certificate would not help.
     """
     now = inputs.sidecar.unix_time
-    due = [file for file in inputs.sidecar.certificate_files if file.is_due(now)]
+    due = [file for file in inputs.sidecar.certificate_files if file.is_due(now, inputs.sidecar.limits)]
     if not due:
         return
     file = min(due, key=lambda each: (each.certificate.unix_end, each.purpose is not Purpose.CA))
@@ -95,7 +94,7 @@ def _authority(inputs: CheckInput, files: Sequence[CertificateFile]) -> Iterator
     now, certificate = inputs.sidecar.unix_time, files[0].certificate
     of_cluster = [each for each in files if each.key not in _MONITORING]
     cause = _CLUSTER_CA if of_cluster else _MONITORING_CA
-    if expires_soon(certificate.unix_end - now, certificate.lifetime):
+    if inputs.sidecar.limits.is_certificate_due(certificate.unix_end - now, certificate.lifetime):
         cause = _URGENT[cause]
     for peer, received in inputs.voter_input.credible.items():
         if (SIDECAR_CERTIFICATE.name, peer, cause.name) in received.report.causes:

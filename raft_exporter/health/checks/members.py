@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator
 from math import inf
 from typing import Final
 
-from raft_exporter.cluster.evidence import Role, expires_soon
+from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import causes, connections, size
@@ -550,7 +550,7 @@ def _certificate_expiring(inputs: CheckInput) -> Iterator[Finding]:
     last, and an invalid one comes after that.
     """
     for peer, left, lifetime in sorted(_certificates(inputs), key=lambda row: -row[1]):
-        if expires_soon(left, lifetime):
+        if inputs.sidecar.limits.is_certificate_due(left, lifetime):
             yield Finding(peer=peer, detail=f"It expires in {in_words(left)}.")
     for peer in inputs.state.members if inputs.signs else ():
         if (cause := causes.observed(inputs, peer)) in _INVALID_CERTIFICATES:

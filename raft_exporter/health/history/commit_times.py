@@ -7,14 +7,10 @@ periods, and compares the mean commit time of each period with the usual one.
 from collections import deque
 from typing import Final
 
-_SLOW_COMMIT: Final = 0.1
-"""The mean commit time, in seconds, below which commits are never slow."""
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 
-_ALWAYS_SLOW: Final = 0.5
-"""The mean commit time, in seconds, from which commits are always slow.
-
-A healthy cluster commits faster, even across continents.
-"""
+_NEVER_SLOW: Final = 0.2
+"""The share of ``Limits.slow_write`` below which commits are never slow, however quick they usually are."""
 
 _SLOWER: Final = 10
 _STILL_SLOWER: Final = 5
@@ -49,19 +45,26 @@ class CommitTimes:
         """The usual commit time in seconds: the median of the periods that were not slow."""
 
     def problem(
-        self, count: int, total: float, now: float, before: float | None = None, *, compares: bool = True
+        self,
+        count: int,
+        total: float,
+        now: float,
+        before: float | None = None,
+        *,
+        compares: bool = True,
+        limits: Limits = DEFAULT_LIMITS,
     ) -> str:
         """Return a sentence about slow commits, or an empty text if they are not slow.
 
         ``count`` and ``total`` are counters: the number of all commits so far, and the sum of their seconds.
         ``before`` is the usual commit time of earlier leaders, from their sidecars' reports. Unless it
-        ``compares`` with the usual time, only commits of ``_ALWAYS_SLOW`` are slow.
+        ``compares`` with the usual time, only commits of ``limits.slow_write`` are slow.
         """
         start, count_before, total_before = self._start
         new = count - count_before
         if new >= _MIN_COMMITS and now - start >= _COMMIT_SPAN:
             self.latest = (total - total_before) / new
-            self._problem = self._compare(self.latest, before, compares=compares)
+            self._problem = self._compare(self.latest, before, limits.slow_write, compares=compares)
         elif now - start >= 60:
             self._problem = ""
         else:
@@ -69,15 +72,15 @@ class CommitTimes:
         self._start = now, count, total
         return self._problem
 
-    def _compare(self, latest: float, before: float | None, *, compares: bool) -> str:
+    def _compare(self, latest: float, before: float | None, slow: float, *, compares: bool) -> str:
         is_known = len(self._means) >= _USUAL_SPANS
         usual = self.usual if is_known else before
         took = f"A commit takes {latest * 1000:.0f} ms"
         factor = _STILL_SLOWER if self._problem else _SLOWER
-        limit = _SLOW_COMMIT if compares else _ALWAYS_SLOW
+        limit = _NEVER_SLOW * slow if compares else slow
         if usual is not None and latest >= max(limit, factor * usual):
             return f"{took}, {'usually' if is_known else 'with an earlier leader'} {usual * 1000:.0f} ms."
-        if latest >= _ALWAYS_SLOW:
+        if latest >= slow:
             return f"{took}."
         self._means.append(latest)
         self.usual = sorted(self._means)[len(self._means) // 2]

@@ -5,10 +5,10 @@ from collections.abc import Sequence
 from itertools import pairwise
 from typing import Final
 
-_LITTLE_DISK: Final = 256 * 2**20
-"""The free bytes below which the disk is a problem, however slowly it fills up."""
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
+
 _DISK_HOURS: Final = 12.0
-"""The disk is also a problem if it will be full within this many hours."""
+"""However much is free, the disk is a problem if it will be full within this many hours."""
 
 _FEWEST_SAMPLES: Final = 11
 """How many samples show the rate at which the disk fills up. With one per minute, that takes ten minutes."""
@@ -24,7 +24,7 @@ class DiskHistory:
         self.can_judge = False
         """Whether there is enough data for a result: the rate is known, or the disk has been nearly full."""
 
-    def problem(self, free: int | None, now: float, needs: int = 0) -> str:
+    def problem(self, free: int | None, now: float, needs: int = 0, limits: Limits = DEFAULT_LIMITS) -> str:
         """Add a measurement of the ``free`` bytes. A snapshot ``needs`` so many bytes.
 
         Return a sentence if the disk is nearly full or will be full soon. Otherwise, return an empty text.
@@ -35,8 +35,9 @@ class DiskHistory:
             self._samples.append((now, free))
             samples = list(self._samples)
             self._rate = max(_steady_rate(samples), _steady_rate(samples[-_FEWEST_SAMPLES:]))
-        self.can_judge |= free < max(_LITTLE_DISK, needs) or len(self._samples) >= _FEWEST_SAMPLES
-        if free < _LITTLE_DISK:
+        little = limits.free_disk_mib * 2**20
+        self.can_judge |= free < max(little, needs) or len(self._samples) >= _FEWEST_SAMPLES
+        if free < little:
             return f"Only {free // 2**20} MiB are left."
         if free >= self._rate * _DISK_HOURS * 3600:
             return ""

@@ -12,12 +12,11 @@ from msgspec import Struct
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.write_probe import INTERVAL
 
 _QUICK: Final = 1.0
-"""Seconds within which a write counts as quick. Between distant regions, a write needs up to 0.7 s."""
-_QUICK_AT_LEADER: Final = 0.5
-"""The same limit for a write that is sent directly to the leader. Between distant regions, it needs 0.3 s."""
+"""Seconds within which a write proves that the cluster is well. Between distant regions, it needs 0.7 s."""
 
 
 class ProbedWrites(Struct, frozen=True):
@@ -120,7 +119,11 @@ class VoterProbe(NamedTuple):
 
 
 def counted(
-    reported: Sequence[VoterProbe | None], voters: int, *, is_leaderless: bool = False
+    reported: Sequence[VoterProbe | None],
+    voters: int,
+    *,
+    is_leaderless: bool = False,
+    limits: Limits = DEFAULT_LIMITS,
 ) -> ProbedWrites:
     """Combine the write probes of the voters into one result for the cluster.
 
@@ -162,7 +165,7 @@ def counted(
         quick_at=max((at for at, took in successes if took <= _QUICK), default=NEVER),
         proven_at=_proven_at(working, voters),
         latency=_median(timed) if timed else None,
-        are_slow=bool(timed) and _are_slow(timed),
+        are_slow=bool(timed) and _are_slow(timed, limits),
         late=late[len(late) // 2] if 2 * len(late) > len(failing) else None,
     )
 
@@ -183,7 +186,7 @@ def _median(timed: Sequence[tuple[float, bool]]) -> float:
     return sorted(timed)[len(timed) // 2][0]
 
 
-def _are_slow(timed: Sequence[tuple[float, bool]]) -> bool:
+def _are_slow(timed: Sequence[tuple[float, bool]], limits: Limits) -> bool:
     """Return whether writes are slow. Each item has a probe's latency, and whether its server leads.
 
     The leader's probe and the median probe must both be slow. The median alone would blame a healthy cluster
@@ -194,8 +197,8 @@ def _are_slow(timed: Sequence[tuple[float, bool]]) -> bool:
     """
     of_leader = [latency for latency, leads in timed if leads]
     if of_leader:
-        return min(*of_leader, _median(timed)) > _QUICK_AT_LEADER
-    return min(timed)[0] > _QUICK
+        return min(*of_leader, _median(timed)) > limits.slow_write
+    return min(timed)[0] > limits.slow_forwarded_write
 
 
 def _speaks_for_cluster(failed: VoterProbe, *, any_works: bool) -> bool:

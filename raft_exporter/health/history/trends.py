@@ -8,7 +8,7 @@ from collections import deque
 from math import inf
 from typing import Final
 
-from raft_exporter.cluster.evidence import ProbeKind, Role, Sign, Timer, WriteProbeState
+from raft_exporter.cluster.evidence import ProbeKind, Role, Sign, Timer
 from raft_exporter.cluster.histogram import Histogram
 from raft_exporter.cluster.leadership import Leadership, is_leaderless, leadership, may_have_restarted
 from raft_exporter.cluster.reports import ReceivedReport
@@ -34,6 +34,7 @@ from raft_exporter.health.history.step_times import StepHistory
 from raft_exporter.health.history.voter_counts import VoterCounts
 from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.certificates import CertificateHistory
+from raft_exporter.health.inputs.limits import Limits
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.signs import MEANINGS
 
@@ -158,9 +159,9 @@ class Trends:
         self.voters.update(len(state.members.voters), now)
         self.dropped = self._dropped.within(_DROPPING, state.inputs.dropped, now)
         self.store_errors = self._store_errors.within(_RECENT, sidecar.store_errors, now)
-        self._update_commits(state, now)
+        self._update_commits(state, sidecar.limits, now)
         self._update_snapshots(state, sidecar, now)
-        self.disk = self._disk.problem(sidecar.free_disk, now, self.snapshots.needs)
+        self.disk = self._disk.problem(sidecar.free_disk, now, self.snapshots.needs, sidecar.limits)
         self.disk_full_at = now if sidecar.disk_is_full else self.disk_full_at
         status = state.recent_status(now)
         pending, applied = (status.fsm_pending, status.applied_index or 0) if status else (None, 0)
@@ -215,7 +216,7 @@ class Trends:
         if own is not None and status is not None:
             self.proofs.add_status(status, state.node, own, self.state_machine.stuck_since or now)
 
-    def _update_commits(self, state: ClusterState, now: float) -> None:
+    def _update_commits(self, state: ClusterState, limits: Limits, now: float) -> None:
         """Update ``slow_commits``.
 
         Commits that are only slower than usual count if the operator has set up telemetry or the observer.
@@ -226,7 +227,9 @@ class Trends:
         before = max((seconds for seconds in reported if seconds is not None), default=None)
         up, (count, total) = state.inputs.up, state.node.timers.get(Timer.COMMIT, (0, 0.0))
         has_only_api = "node" in up and not (up.get("telemetry") or up.get("observer"))
-        self.slow_commits = self._commits.problem(count, total, now, before, compares=not has_only_api)
+        self.slow_commits = self._commits.problem(
+            count, total, now, before, compares=not has_only_api, limits=limits
+        )
 
     def _update_snapshots(self, state: ClusterState, sidecar: SidecarStatus, now: float) -> None:
         own, status = state.own, state.recent_status(now)
@@ -296,14 +299,8 @@ class Trends:
         self.entries.update(self.log.last_index, now, writes_struggle=writes_are_slow or probes.fail)
 
 
-def probed_writes(
-    state: ClusterState, own: WriteProbeState | None, now: float, api_sign: Sign | None = None
-) -> ProbedWrites:
-    """Return what the write probes of all voters' sidecars show.
-
-    ``own`` is the state of this sidecar's probe, or None if it is off. ``api_sign`` is the fault of its
-    server's API, if there is one.
-    """
+def probed_writes(state: ClusterState, sidecar: SidecarStatus, now: float) -> ProbedWrites:
+    """Return what the write probes of all voters' sidecars show."""
     if state.was_removed or state.identities.is_outsider:
         return ProbedWrites()
     voters = [voter.server.id for voter in state.members.voters]
@@ -311,7 +308,7 @@ def probed_writes(
     probes: list[VoterProbe | None] = []
     if state.node.id in voters:
         leads, is_out = state.role(now) is Role.LEADER, state.is_api_down or state.isolated
-        refuses = api_sign in _REFUSE_CLIENTS
+        own, refuses = sidecar.write_probe, sidecar.api_sign in _REFUSE_CLIENTS
         probes.append(
             VoterProbe.of(own, now, leads=leads, is_out=is_out, refuses_clients=refuses) if own else None
         )
@@ -327,7 +324,7 @@ def probed_writes(
     leader = leadership(state, now)
     is_named = leader.exists or any(received.leader for received in reports.values())
     is_missed = leader.exists is False or any(each.assessment.leaderless for each in reports.values())
-    return counted(probes, len(voters), is_leaderless=is_missed and not is_named)
+    return counted(probes, len(voters), is_leaderless=is_missed and not is_named, limits=sidecar.limits)
 
 
 def _reports_of_voters(state: ClusterState, now: float) -> dict[str, ReceivedReport]:

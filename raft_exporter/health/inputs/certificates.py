@@ -9,8 +9,9 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_exporter.cluster.evidence import Sign, expires_soon
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.health.inputs.durations import expiry
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 
 SERVED_KEY: Final = "web.config_file"
 """The setting that leads to the certificate of the sidecar's own port."""
@@ -79,7 +80,7 @@ class CertificateFile(Struct, frozen=True):
             what = f"A CA in {what}"
         return f"{what} {expiry(self.certificate.unix_end - unix_time)}."
 
-    def is_due(self, unix_time: float) -> bool:
+    def is_due(self, unix_time: float, limits: Limits = DEFAULT_LIMITS) -> bool:
         """Return whether the file is due for renewal.
 
         A new CA must reach every client, which takes weeks. So a CA is due 90 days ahead, or in the last
@@ -88,7 +89,7 @@ class CertificateFile(Struct, frozen=True):
         left, lifetime = self.certificate.unix_end - unix_time, self.certificate.lifetime
         if self.purpose is Purpose.CA:
             return left < min(_CA_NOTICE, lifetime / 4)
-        return expires_soon(left, lifetime)
+        return limits.is_certificate_due(left, lifetime)
 
 
 class CertificateHistory:

@@ -13,6 +13,7 @@ from raft_exporter.cluster.evidence import Sign, WriteProbeState
 from raft_exporter.cluster.volume import MissingVolume
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.introduction import PresumedMember
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
 from raft_exporter.health.inputs.snapshot_files import SnapshotFiles
 
@@ -119,6 +120,7 @@ class SidecarStatus(Struct, frozen=True):
     """Whether an operator has started a test of alert delivery with ``test-alert``."""
     disabled: frozenset[str] = frozenset()
     """The names of the checks that the configuration turns off."""
+    limits: Limits = DEFAULT_LIMITS
 
     @property
     def expired_api_file(self) -> CertificateFile | None:

@@ -13,6 +13,7 @@ from msgspec.json import Decoder
 
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config.schema import LoginConfig
+from raft_exporter.health.inputs.limits import Limits
 from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError, StartError
 from raft_exporter.runtime.logs import event
@@ -37,12 +38,6 @@ _RETRY: Final = 15.0
 """Seconds until the next attempt after a failed renewal or login."""
 _ON_REQUEST: Final = 2.0
 """The timeout of a renewal that a command has asked for, and the least seconds between two of them."""
-_SOON: Final = 3 * 86400.0
-_SHARE: Final = 0.1
-"""The two limits for a token that expires soon: its remaining time must be below both.
-
-``_SOON`` is in seconds, and ``_SHARE`` is a share of the token's lifetime.
-"""
 _MAX_ERROR: Final = 300
 _DR_SECONDARY: Final = b"path disabled in replication DR secondary mode"
 _NO_ROLE: Final = re.compile(r'invalid role name|role "[^"]*" could not be found')
@@ -120,17 +115,12 @@ class TokenKeeper:
             return None
         return LoginFailure.NO_ROLE if _NO_ROLE.search(self.refusal) else LoginFailure.REFUSED
 
-    @property
-    def ends_in(self) -> float | None:
-        """Seconds until the token expires, if that is soon and it was not renewed. Otherwise None.
-
-        Another program may write a new token to the file in time. So the expiry counts as soon only if less
-        than a tenth of the token's lifetime is left, and also less than three days.
-        """
+    def ends_in(self, limits: Limits) -> float | None:
+        """Seconds until the token expires, if that is soon and it was not renewed. Otherwise None."""
         if self._ends_at is None:
             return None
         left = self._ends_at - asyncio.get_running_loop().time()
-        return left if left < min(_SOON, _SHARE * self._lifetime) else None
+        return left if limits.is_token_due(left, self._lifetime) else None
 
     async def run(self) -> None:
         """Keep the token valid until cancelled."""

@@ -30,6 +30,7 @@ from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.inputs.limits import Limits
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.voters.failure_tolerance import Quorum
@@ -307,6 +308,11 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
     {
         "reload": ("reload_failed n1", {"reload_failed": True}, ("n1", "configuration")),
         "disk": ("disk_full_soon n1", {"free_disk": 2**27}, ("n1", "128 MiB")),
+        "own limit": (
+            "disk_full_soon n1",
+            {"free_disk": 2**30, "limits": Limits(free_disk_mib=2048)},
+            ("n1", "1024 MiB"),
+        ),
     },
 )
 def test_the_sidecar_reports_problems_of_its_own_node(story, check, sidecar, facts):
@@ -424,6 +430,12 @@ def test_a_certificate_that_expires_soon_is_a_problem(story):
     assert names_all(story.summaries()[0], "n3", "certificate", "5 days")
     assert story.run(story.now + 10, IDLE, *ANSWERS) == []
     assert story.names() == set()
+
+
+def test_a_team_can_ask_for_an_earlier_ticket_about_a_certificate(story):
+    story.sidecar = SidecarStatus(limits=Limits(certificate_notice=30 * 86400.0))
+    raised = story.run(80, IDLE, probe("n1"), probe("n2"), probe("n3", certificate_left=29 * 86400.0))
+    assert checks(raised) == ["certificate_expiring n3"]
 
 
 def test_a_source_that_is_not_connected_is_a_problem(story):

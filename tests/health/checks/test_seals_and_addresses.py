@@ -3,9 +3,10 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost, expires_soon
+from raft_exporter.cluster.evidence import Role, ServerOpinion, StatusLost
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import N1, N2, N3, Server, Story, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
@@ -151,7 +152,7 @@ def test_a_short_lived_certificate_expires_soon_only_at_its_very_end(left, lifet
     story.run(
         70, status(), *ALL[:2], probe("n3", certificate_left=left, certificate_lifetime=lifetime), every=1
     )
-    assert expires_soon(left, lifetime) is soon
+    assert DEFAULT_LIMITS.is_certificate_due(left, lifetime) is soon
     assert story.names() == ({"certificate_expiring n3"} if soon else set())
 
 

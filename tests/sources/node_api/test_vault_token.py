@@ -7,6 +7,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from raft_exporter.config.schema import LoginConfig
+from raft_exporter.health.inputs.limits import DEFAULT_LIMITS
 from raft_exporter.health.inputs.sidecar_status import LoginFailure
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.secret import Secret
@@ -69,7 +70,7 @@ async def test_after_a_restart_the_lifetime_is_that_of_the_token_and_not_its_res
     keeper, token = keeper_with(LoginConfig(), api), Secret("t")
     for _ in range(2):
         await keeper._keep(token)
-        assert keeper.ends_in == pytest.approx(172800, abs=60)
+        assert keeper.ends_in(DEFAULT_LIMITS) == pytest.approx(172800, abs=60)
     assert api.get.await_count == 1
 
 
@@ -83,9 +84,9 @@ async def test_a_new_token_with_a_shorter_lifetime_does_not_expire_soon():
     api = Mock(post=AsyncMock(return_value=forbidden), get=AsyncMock(side_effect=found))
     keeper = keeper_with(LoginConfig(), api)
     await keeper._keep(Secret("old"))
-    assert keeper.ends_in == pytest.approx(3600, abs=60)
+    assert keeper.ends_in(DEFAULT_LIMITS) == pytest.approx(3600, abs=60)
     await keeper._keep(Secret("new"))
-    assert keeper.ends_in is None
+    assert keeper.ends_in(DEFAULT_LIMITS) is None
 
 
 async def test_a_token_is_renewed_after_half_of_its_time(monkeypatch):

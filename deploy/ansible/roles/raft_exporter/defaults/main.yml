@@ -5,3 +5,4 @@ raft_exporter_setup_environment: {}
 raft_exporter_first_host: ""
 raft_exporter_replace: []
 raft_exporter_tls_dir: ""
+raft_exporter_checks: {}

@@ -53,3 +53,23 @@ argument_specs:
           - An empty value does not turn TLS off.
         type: str
         default: ""
+      raft_exporter_expected_voters:
+        description: Sets C(cluster.expected_voters). If it is not set, that key stays as it is.
+        type: int
+      raft_exporter_checks:
+        description: Sets these keys of the section C(checks). The others stay as they are.
+        type: dict
+        default: {}
+        options:
+          free_disk_mib:
+            description: Free space of the data directory, in MiB, below which a ticket opens.
+            type: int
+          certificate_notice:
+            description: How long before a certificate expires a ticket opens, such as C(30d).
+            type: str
+          token_notice:
+            description: The same for the sidecar's token.
+            type: str
+          slow_write:
+            description: Time above which a write counts as slow, such as C(250ms).
+            type: str

@@ -9,6 +9,11 @@
   when: not ansible_check_mode
   tags: [raft_exporter, configure, raft_exporter_configure]
 
+- name: Set the limits
+  ansible.builtin.import_tasks: limits.yml
+  when: not ansible_check_mode and __raft_exporter_keys | length > 0
+  tags: [raft_exporter, configure, raft_exporter_configure]
+
 - name: Run
   ansible.builtin.import_tasks: run.yml
   tags: [raft_exporter, run, raft_exporter_run]

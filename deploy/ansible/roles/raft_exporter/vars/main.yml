@@ -12,3 +12,6 @@ __raft_exporter_first: >-
   {{ raft_exporter_first_host
      or ansible_play_hosts | map('extract', hostvars) | selectattr('__raft_exporter_host', 'eq', 'working')
         | map(attribute='inventory_hostname') | first | default(ansible_play_hosts[0]) }}
+__raft_exporter_keys: >-
+  {{ (['checks'] | product(raft_exporter_checks | dict2items) | list)
+     + ([['cluster', {'key': 'expected_voters', 'value': raft_exporter_expected_voters | int}]] if raft_exporter_expected_voters is defined else []) }}
