@@ -125,8 +125,9 @@ class StatusPage:
             self._errors.append(f"request to another host: {request.url}")
 
     def _failed(self, request: Request) -> None:
-        closed = request.resource_type == "eventsource" and request.failure == "net::ERR_ABORTED"
-        if not closed:  # the page closed its own stream
+        # The page closes its own stream, and a reload cancels the request for a new icon of the tab.
+        may_be_cancelled = request.resource_type == "eventsource" or "/page/icon" in request.url
+        if not (may_be_cancelled and request.failure == "net::ERR_ABORTED"):
             self._errors.append(f"failed: {request.url}: {request.failure}")
 
     def _response(self, response: Response) -> None:
