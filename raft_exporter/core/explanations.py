@@ -38,6 +38,7 @@ _USUAL: Final = {
 }
 """The cause of each fault, unless a sidecar sees a more precise one."""
 _UNREACHABLE: Final = Cause(NETWORK_OR_POWER.name, NETWORK_OR_POWER.step, causes.HOST_SILENT.summary)
+_SHORT_STEPS: Final = quorum.SHORT_STEPS | {causes.FULL_DISK: "Free up disk space on {member}."}
 _RESENT_WITHIN: Final = 60
 """Seconds that TCP can take to resend the packets of a handshake."""
 
@@ -124,8 +125,7 @@ def _of_members(
             cause=cause, members=members, specific_summary=summary, specific_step=step, detail=detail
         )
     steps = (
-        inputs.about(*peers).step(quorum.SHORT_STEPS.get(cause, causes.SEE_LOG))
-        for cause, peers in found.items()
+        inputs.about(*peers).step(_SHORT_STEPS.get(cause, causes.SEE_LOG)) for cause, peers in found.items()
     )
     step = joined(*steps, (members and inputs.about(*members).text(last)) or None)
     return Finding(members=members, specific_summary=summary, specific_step=step, detail=detail)

@@ -39,6 +39,11 @@ def test_a_hung_voter_gets_no_restart_time():
     assert Hosts(restart_time=300).run(20, views={"n3": SeenMember(sight=Sight.FROZEN)}).sent == [(14, *RISK)]
 
 
+def test_a_voter_that_has_stopped_with_a_full_disk_gets_no_restart_time():
+    full = {"n3": {"signs": [("n3", Symptom.FULL_DISK)]}}
+    assert Hosts(restart_time=300).run(20, views={"n3": DOWN}, own=full).sent == [(14, *RISK)]
+
+
 def test_a_restart_time_of_half_an_hour_survives_the_restart_of_each_sidecar():
     hosts, away = Hosts(restart_time=1800), {"views": {"n3": GONE}, "silent": ["n3"]}
     hosts.run(1200, **away).restart("n2")

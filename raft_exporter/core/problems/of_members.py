@@ -78,11 +78,14 @@ def _overdue_by(peer: str, moment: ClusterMoment, past: Past) -> float:
     """Return the seconds by which a member's fault has outlasted its wait. Negative while it still waits.
 
     A member that has stopped gets the restart time, which begins again after an outage that has paged. If the
-    log has never seen the member work, it may have been down for days, and gets no such time.
+    log has never seen the member work, it may have been down for days, and gets no such time. Nor does one
+    whose disk is full, because a restart does not repair that.
     """
     settings, kind = moment.witnesses.settings, moment.faults[peer].kind
     out = past.of(Topic.OUT, peer).episode()
     waits = [out.total + _DETECTED_AFTER - settings.grace]
+    if moment.witnesses.last_showed(peer, Symptom.FULL_DISK):
+        return waits[0]
     if kind in _PATIENCE and not moment.faults[peer].is_behind_link:
         waits.append(past.of(kind_topic(kind), peer).since(out.start).total - _PATIENCE[kind])
     has_stopped = past.of(Topic.STOPPED, peer).end > out.start
