@@ -58,6 +58,20 @@ vault-revoked-token:
 vault-data-destroyed:
   story: Most servers lose their data, and the operator follows the recovery plan.
   has: write_probe=1
+vault-snapshot-loop:
+  story: A follower needs one snapshot after the other, until the leader keeps more of its log.
+vault-pods-unsealed-in-turn:
+  story: All servers restart sealed, with new sidecars, and are unsealed in turn.
+vault-restart-by-hand:
+  story: The servers restart in a random order.
+  has: write_probe=1
+vault-packets-lost:
+  story: A server loses a tenth of its packets, and another one is killed for a while.
+vault-measured-disk-hang:
+  story: The disk of the leader hangs, and the write probes measure the outage.
+  has: write_probe=1
+vault-snapshots-fail:
+  story: A server can't store snapshots for a while.
 
 openbao-restarts-and-hung-disk:
   story: The documented loop restarts and unseals each server, and then the leader's disk hangs.
@@ -103,6 +117,21 @@ openbao-stays-sealed:
   has: write_probe=1
 openbao-incoming-blocked:
   story: A firewall blocks the connections to one host's Raft port.
+  has: write_probe=1
+openbao-never-promoted:
+  story: The autopilot does not promote a new server.
+openbao-disk-full:
+  story: The disk of a server is full, and a second host reboots.
+  has: write_probe=1
+openbao-loopback-address:
+  story: The first server has a loopback address in the configuration, and others join it.
+openbao-hosts-destroyed:
+  story: Most hosts are destroyed, and the operator follows the recovery plan.
+  has: write_probe=1
+openbao-snapshot-install:
+  story: A follower with a slow link needs a snapshot.
+openbao-leader-volume-hangs:
+  story: The leader's data and its audit log hang together, and the process survives kill -9.
   has: write_probe=1
 
 consul-leader-isolated:
@@ -185,6 +214,24 @@ nomad-snapshot-restore:
   story: An operator restores a snapshot into the running cluster.
 nomad-large-packets-lost:
   story: The network loses large packets.
+  has: write_probe=1
+nomad-host-dead-sidecar-dies:
+  story: A host loses power, and then the sidecar of another one is killed.
+  has: write_probe=1
+nomad-wipe-and-rejoin:
+  story: A follower loses its data during a maintenance, and returns with a new id.
+nomad-cpu-slow:
+  story: A server gets little CPU time, and another one is killed for a while.
+  has: write_probe=1
+nomad-link-blocked:
+  story: A firewall drops the connections of one follower to another one.
+nomad-patch-day:
+  story: The hosts reboot in turn, and a server crashes a minute later.
+  has: write_probe=1
+nomad-voters-leave:
+  story: Two of three voters leave, and new ones are added.
+nomad-new-token:
+  story: The sidecars get a new token, and the old one is revoked.
   has: write_probe=1
 
 go-follower-killed:
