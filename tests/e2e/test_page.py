@@ -374,6 +374,8 @@ def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, vi
 
 
 def test_the_page_is_stale_while_the_sidecar_is_frozen(cluster, sidecar, page):
+    # A page's first state can be a second old, and so from before the last test's member was back.
+    expect(page.locator("#members tbody .state")).to_have_text(["● online"] * 3)
     try:
         with page.expect_request("**/api/v1/stream"):  # the page closes the silent connection
             sidecar.freeze()
