@@ -29,8 +29,6 @@ STUCK_AFTER: Final = 10
 """Seconds without progress after which waiting entries are a symptom."""
 NOTICED_AFTER: Final = 2
 """Seconds after which a request without an answer is a symptom. A busy leader can need that long."""
-PROBE_FAILS_AFTER: Final = 5
-"""Seconds after which a write probe without an answer has failed."""
 _PROBE_COUNTS: Final = 15.0
 """Seconds for which a successful write probe counts: three of its intervals."""
 

@@ -45,11 +45,11 @@ def witness_of(second: Second) -> Witness:
     """Return the value of ``raft_cluster_witness``.
 
     On slow links, each lone sidecar sees a leader now and then. That must not overrule the others.
+    But a single second without proof does not make a sidecar alone.
     """
     moment, alone = second.moment, second.past.of(Topic.UNPROVEN).at_least(CONFIRMED)
-    if moment.witnesses.voters and (
-        alone.calm >= BETWEEN_OUTAGES or (moment.is_proven and moment.hears_most)
-    ):
+    can_judge = alone.calm >= BETWEEN_OUTAGES or (moment.is_proven and moment.hears_most)
+    if moment.witnesses.voters and can_judge:
         return Witness.STARTING if moment.is_in_doubt else _JUDGES
     return Witness.ALONE
 

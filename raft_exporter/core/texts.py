@@ -10,7 +10,7 @@ from raft_exporter.core.explanations import cause_of, explanation_of, with_lost_
 from raft_exporter.core.faults import Kind
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import LocalFault
-from raft_exporter.core.observer import NOTICED_AFTER, PROBE_FAILS_AFTER, STUCK_AFTER
+from raft_exporter.core.observer import NOTICED_AFTER, STUCK_AFTER
 from raft_exporter.core.past import Topic
 from raft_exporter.core.problems.of_writes import BETWEEN_OUTAGES
 from raft_exporter.core.problems.problem import RISK, WRITES, PresentProblem
@@ -29,6 +29,7 @@ from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.inputs.durations import rounded_up
 from raft_exporter.health.inputs.templates import for_system
+from raft_exporter.health.inputs.write_probe import FAILED_AFTER
 from raft_exporter.health.problems import problem as worded
 from raft_exporter.health.write_sentences import (
     NO_ALL_CLEAR,
@@ -39,12 +40,12 @@ from raft_exporter.health.write_sentences import (
 )
 
 _UNNOTICED: Final = {
-    **dict.fromkeys((Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE), PROBE_FAILS_AFTER),
+    **dict.fromkeys((Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE), FAILED_AFTER),
     **dict.fromkeys((Obstacle.NOT_COMMITTING, Obstacle.NOT_APPLYING), STUCK_AFTER),
-    Obstacle.NOT_FORWARDED: 15,  # that test runs every 20 s
+    Obstacle.NOT_FORWARDED: 15,  # the rarest test of forwarding runs every 20 s
 }
 """Seconds that an outage has lasted before its obstacle shows, if that is not the failure detector's 2 s."""
-_BLINK: Final = 5
+_UNKNOWN_AT_MOST: Final = 5
 """Seconds for which writes may be unknown around an outage whose length is stated."""
 
 type Details = Mapping[LocalFault, Finding]
@@ -179,9 +180,8 @@ def _writes_are_back(alert: Alert, second: Second) -> str:
     if outage.end < alert.since:
         return WriteEffect.WORK
     # If writes were unknown just before or after the outage, any figure could be far too short.
-    is_whole = (
-        past.of(Work.UNKNOWN).since(past.of(Topic.IN_DOUBT).episode(BETWEEN_OUTAGES).start).total < _BLINK
-    )
+    doubt = past.of(Topic.IN_DOUBT).episode(BETWEEN_OUTAGES)
+    is_whole = past.of(Work.UNKNOWN).since(doubt.start).total < _UNKNOWN_AT_MOST
     has_start = past.of(Topic.WORKING).start < outage.start or outage.start < past.began
     if alert.opened.cause is RECURRING or not (is_whole and has_start):
         return WriteEffect.WORK_AGAIN

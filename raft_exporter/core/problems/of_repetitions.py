@@ -35,10 +35,8 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 def _slow_writes(moment: ClusterMoment, past: Past, since: float) -> Iterator[PresentProblem]:
     """Routine work makes writes slow for up to 63 s of three minutes, and bad for 132 s of fifteen."""
-    slow, bad = (
-        past.of(Work.SLOW).since(since).last(180),
-        past.of(Topic.BAD).earlier(NOTICED_AFTER).since(since),
-    )
+    slow = past.of(Work.SLOW).since(since).last(180)
+    bad = past.of(Topic.BAD).earlier(NOTICED_AFTER).since(since)
     commits = past.of(Symptom.SLOW_COMMITS, moment.leader or "").since(since).lasted
     is_unsteady = bad.total >= 180 and bad.calm < _CALM
     if is_unsteady or slow.total >= 50 or commits:

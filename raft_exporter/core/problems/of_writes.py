@@ -5,7 +5,7 @@ from typing import Final, NamedTuple
 
 from raft_exporter.core.moment import ClusterMoment
 from raft_exporter.core.observation import UNNAMED, Symptom
-from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, PROBE_FAILS_AFTER, STUCK_AFTER
+from raft_exporter.core.observer import COMMIT_COUNTS, NOTICED_AFTER, STUCK_AFTER
 from raft_exporter.core.past import STEADY, Past, Topic
 from raft_exporter.core.problems.problem import WRITES, PresentProblem, cause_named, is_muted
 from raft_exporter.core.witnesses import most_common
@@ -16,6 +16,7 @@ from raft_exporter.health.checks.check import Cause, HealthCheck, Subject
 from raft_exporter.health.checks.leader import APPLY_STALLED, LEADER_STALLED, LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
+from raft_exporter.health.inputs.write_probe import FAILED_AFTER
 
 BETWEEN_OUTAGES: Final = 10
 """Seconds for which writes must work between two outages. With fewer, the two are one."""
@@ -124,7 +125,7 @@ def _keep_stopping(moment: ClusterMoment, past: Past) -> bool:
     minutes, which fill a quarter of their time. Five blocked minutes of fifteen count too.
     """
     paged_until = past.of(Topic.PAGED, STEADY).end
-    blocked = past.of(Work.BLOCKED).earlier(PROBE_FAILS_AFTER).last(900).since(paged_until)
+    blocked = past.of(Work.BLOCKED).earlier(FAILED_AFTER).last(900).since(paged_until)
     if blocked.total >= 270 and blocked.calm < 60:
         return True
     pauses = (
