@@ -574,20 +574,22 @@ class ChecksConfig(Struct, frozen=True):
     ] = ()
     free_disk_mib: Annotated[
         Annotated[int, Meta(ge=2, le=2**30)],
-        Meta(description="Free space of the data directory, in MiB, below which it gets a ticket."),
+        Meta(description="A ticket opens if the data directory has fewer MiB of free space."),
     ] = DEFAULT_LIMITS.free_disk_mib
     certificate_notice: Annotated[
         Age,
         Meta(
-            description="How long before a certificate expires it gets a ticket. That is at most half of its "
-            "lifetime, or a twentieth if it lives under 60 days. A CA keeps its 90 days."
+            description="A ticket opens this long before a certificate expires, but only in the second half "
+            "of its lifetime. If that is under 60 days, only in the last twentieth. For a CA, the ticket "
+            "opens up to 90 days ahead."
         ),
     ] = DEFAULT_LIMITS.certificate_notice
     token_notice: Annotated[
         Age,
         Meta(
-            description="The same for the sidecar's Vault or OpenBao token, if it can't be renewed. That is "
-            "at most half of its lifetime, or a tenth if it lives under 30 days."
+            description="A ticket opens this long before the sidecar's Vault or OpenBao token expires, if it "
+            "can't be renewed, but only in the second half of its lifetime. If that is under 30 days, only "
+            "in the last tenth."
         ),
     ] = DEFAULT_LIMITS.token_notice
     slow_write: Annotated[

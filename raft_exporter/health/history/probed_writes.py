@@ -16,7 +16,7 @@ from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.write_probe import INTERVAL
 
 _QUICK: Final = 1.0
-"""Seconds within which a write proves that the cluster is well. Between distant regions, it needs 0.7 s."""
+"""Seconds within which a write counts for ``quick_at``. Between distant regions, it needs up to 0.7 s."""
 
 
 class ProbedWrites(Struct, frozen=True):
